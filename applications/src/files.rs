@@ -18,6 +18,7 @@ use state_machine::{
 
 use crate::{
     config::{ApplicationSections, key_owners},
+    kept::KeptSetting,
     vault::{MasterKey, Sealed, fingerprint},
 };
 
@@ -33,6 +34,13 @@ pub struct KeyFiles {
     pub keys: Keys,
     /// The keys for which `key_grants` says what they may sign.
     pub declared: Vec<String>,
+    /// The keys that would let anybody in. A node does not accept their secrets.
+    pub refused: Vec<String>,
+    /// The keys that have no rights until they are declared. That depends on the cluster, so the
+    /// registrar fills it in.
+    pub undeclared: Vec<String>,
+    /// The secrets that seal stored values, also those that are refused.
+    pub sealing_secrets: Vec<KeptSetting>,
     /// The settings that name a key which signs, each with that key.
     pub signers: Vec<(&'static str, String)>,
     /// The applications that callbacks name.
@@ -50,7 +58,8 @@ impl KeyFiles {
             && MasterKey::unwrapped(&state.api_keys, &secrets).is_none()
     }
 
-    /// The keys that a node accepts. Without a `master` key, it accepts none that is stored.
+    /// The keys that a node accepts, unless they are [closed](Self::closed_keys). Without a
+    /// `master` key, it accepts none that is stored.
     pub(crate) fn keys_in_force(&self, state: &State, master: Option<&MasterKey>) -> Keys {
         let mut stored: Vec<&StoredKey> = state.api_keys.all().collect();
         stored.sort_by_key(|key| key.created_at);
@@ -83,6 +92,13 @@ impl KeyFiles {
             Some((key.name.clone(), secret))
         });
         keys.with_retired(retired.collect())
+    }
+
+    /// The keys among `all` that a node must not accept. A refused key works again once the cluster
+    /// has given it another secret.
+    pub(crate) fn closed_keys(&self, all: &Keys) -> Vec<String> {
+        let refused = self.refused.iter().filter(|key| all.secret(key) == self.keys.secret(key));
+        refused.chain(&self.undeclared).cloned().collect()
     }
 
     /// The application of a file's key, by its section or by the cluster's memory.
@@ -122,16 +138,25 @@ impl KeyFiles {
     /// Those of them with which the commands on a node operate the cluster.
     pub(crate) fn operating_keys(&self, state: &State) -> Vec<String> {
         let mut names = self.outside_keys(state);
-        names.retain(|key| self.keys.require_grant(key, KeyGrant::NodeAdmin).is_ok());
+        names.retain(|key| self.may_operate(key) && !self.is_closed(key));
         names
     }
 
+    fn may_operate(&self, key: &str) -> bool {
+        self.keys.require_grant(key, KeyGrant::NodeAdmin).is_ok()
+    }
+
+    fn is_closed(&self, key: &str) -> bool {
+        self.refused.iter().chain(&self.undeclared).any(|closed| closed == key)
+    }
+
     /// The secrets under which the master key is wrapped. A limited key gets no way to it, unless
-    /// all are limited.
+    /// all are limited, and a closed key never does.
     pub(crate) fn wrapping_secrets(&self, state: &State) -> Vec<String> {
         let operating = self.operating_keys(state);
         let names = if operating.is_empty() { self.outside_keys(state) } else { operating };
-        names.iter().filter_map(|key| self.keys.secret(key)).collect()
+        let open = names.iter().filter(|key| !self.is_closed(key));
+        open.filter_map(|key| self.keys.secret(key)).collect()
     }
 
     /// What a node tells the others of the keys that count as its files have them.
@@ -146,15 +171,52 @@ impl KeyFiles {
         secrets.into_iter().map(with_fingerprint).collect()
     }
 
-    /// The keys that have all rights, of which nobody has said that they should. The only key that
-    /// can operate the cluster needs no such word.
-    pub(crate) fn undeclared_keys(&self, state: &State) -> Vec<String> {
-        let mut names = self.operating_keys(state);
-        if names.len() == 1 {
+    /// The one key of the files that may operate the cluster, if there is no second one. A key that
+    /// is refused or was rotated counts as a second one, because it shows whose the first is not.
+    pub(crate) fn only_operating_key(&self, state: &State) -> Option<String> {
+        let mut names = self.keys.names();
+        names.retain(|key| {
+            self.may_operate(key)
+                && self.owner_of(state, key).is_none()
+                && !state.api_keys.is_revoked(key)
+        });
+        <[String; 1]>::try_from(names).ok().map(|[only]| only)
+    }
+
+    /// Whether there are or were applications, beside which a key has only declared rights.
+    pub(crate) fn has_applications(&self, state: &State) -> bool {
+        !self.sections.is_empty() || state.applications.all_with_deleted().next().is_some()
+    }
+
+    /// The keys that would have all rights because nothing limits them.
+    pub(crate) fn unlimited_keys(&self, state: &State) -> Vec<String> {
+        let mut names = self.outside_keys(state);
+        names.retain(|key| {
+            self.may_operate(key) && !self.declared.contains(key) && !self.refused.contains(key)
+        });
+        names
+    }
+
+    /// Those of them that have no rights beside applications. The only key that can operate the
+    /// cluster needs no declaration, and neither does one that has been the only one.
+    pub(crate) fn keys_to_declare(&self, state: &State, kept: &[KeptSetting]) -> Vec<String> {
+        let only = self.only_operating_key(state);
+        let mut names = self.unlimited_keys(state);
+        names.retain(|key| {
+            only.as_ref() != Some(key)
+                && !kept.contains(&KeptSetting::OnlyOperatingKey(key.clone()))
+        });
+        names
+    }
+
+    /// A sentence for each key that has no rights in a new cluster until it is declared.
+    #[must_use]
+    pub fn undeclared_in_new_cluster(&self) -> Vec<String> {
+        if self.sections.is_empty() {
             return Vec::new();
         }
-        names.retain(|key| !self.declared.contains(key));
-        names
+        let keys = self.keys_to_declare(&State::default(), &[]);
+        keys.iter().map(|key| crate::warnings::of_undeclared_key(key)).collect()
     }
 }
 

@@ -28,6 +28,7 @@ use proto::{
 use state_machine::{State, api_key_table::Vault, application_table::Application};
 
 use crate::{
+    kept::{self, KeptSetting, SealingSecret},
     vault::{MasterKey, Sealed, fingerprint},
     webhook_urls::{self, WebhookUrl},
 };
@@ -85,7 +86,12 @@ impl ConfiguredKeys<'_> {
 /// The secrets of a node at one moment.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Keyring {
+    /// The keys whose derived secrets sign and verify.
     history: KeyHistory,
+    /// The same with the keys that are refused, under whose derived secrets values may be sealed.
+    sealing_history: KeyHistory,
+    kept: Vec<KeptSetting>,
+    earlier_api_secrets: Vec<(String, String)>,
     /// `None`: the cluster has no vault yet, or this node is locked.
     seeds: Option<Seeds>,
     /// The applications that no URL opens, or that no viewer does.
@@ -123,13 +129,16 @@ impl Keyring {
     /// That of a program which has only these keys from the files.
     #[must_use]
     pub fn of_files(keys: &BTreeMap<String, String>) -> Self {
-        Self { history: KeyHistory::default().with(keys), ..Self::default() }
+        let history = KeyHistory::default().with(keys);
+        Self { sealing_history: history.clone(), history, ..Self::default() }
     }
 
     /// That of a node whose keys in force are `keys`. It has a `master` key if that opens the
     /// vault.
     pub(crate) fn of_node(
         history: KeyHistory,
+        sealing_history: KeyHistory,
+        kept: Vec<KeptSetting>,
         master: Option<&MasterKey>,
         keys: &Keys,
         state: &State,
@@ -155,6 +164,9 @@ impl Keyring {
         Self {
             seeds: vault.map(|(master, vault)| Seeds::open(master, vault, &history, keys, state)),
             history,
+            sealing_history,
+            kept,
+            earlier_api_secrets: keys.earlier_secrets(),
             refusals: state.applications.all_with_deleted().filter_map(refusal).collect(),
             revoked: revoked.chain(state.withdrawn_keys.names()).cloned().collect(),
             webhook_urls: state.applications.all().filter_map(urls).collect(),
@@ -173,8 +185,25 @@ impl Keyring {
     #[must_use]
     pub fn sealing_secrets(&self) -> Secrets {
         let inherited = self.seeds.iter().flat_map(|seeds| seeds.inherited.clone());
-        let derived = self.history.secrets().map(|keys| Derived::of(&keys));
+        // A cluster whose only key is refused makes its vault only after a key has been added, and
+        // that vault inherits nothing of the first key alone.
+        let alone = self.earlier_api_secrets.iter().flat_map(|key| {
+            Vec::from_iter(KeyHistory::default().with(&[key.clone()].into()).secrets())
+        });
+        let derived = self.sealing_history.secrets().chain(alone).map(|keys| Derived::of(&keys));
         secrets(inherited.chain(derived).map(|derived| derived.chat))
+    }
+
+    /// The values that a secret of the configuration has had in this cluster, the oldest first.
+    #[must_use]
+    pub fn kept_secrets(&self, section: SealingSecret) -> Vec<String> {
+        kept::secrets_of(&self.kept, section).cloned().collect()
+    }
+
+    /// [`Keys::earlier_secrets`] of the keys in force.
+    #[must_use]
+    pub fn earlier_api_secrets(&self) -> &[(String, String)] {
+        &self.earlier_api_secrets
     }
 
     /// The secrets of TURN. The first issues credentials.

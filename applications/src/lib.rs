@@ -6,15 +6,17 @@
 //! the limits.
 //!
 //! Codemap: `config` the section; `files` how the files meet the cluster's keys; `vault` the master
-//! key; `keyring` what a node signs with; `registrar` keeps all that in step, and `warnings` tells
-//! of it; `adoption` whether a prefix is in use; `deletion` the job that removes an application's
-//! data; `webhook_urls` its addresses; `reporter` submits usage, with the `time_meter` of what
-//! runs here and the `storage_meter`; `routes`; `usage_query` and `usage_report` for `/v1/usage`.
+//! key; `kept` the secrets that outlast their configuration; `keyring` what a node signs with;
+//! `registrar` keeps all that in step, and `warnings` tells of it; `adoption` whether a prefix is
+//! in use; `deletion` the job that removes an application's data; `webhook_urls` its addresses;
+//! `reporter` submits usage, with the `time_meter` of what runs here and the `storage_meter`;
+//! `routes`; `usage_query` and `usage_report` for `/v1/usage`.
 
 mod adoption;
 mod config;
 mod deletion;
 mod files;
+mod kept;
 mod keyring;
 mod registrar;
 mod reporter;
@@ -31,6 +33,7 @@ pub use self::{
     config::{ApplicationConfig, ApplicationSections, ConfigError, check, key_owners},
     deletion::run_deletions,
     files::KeyFiles,
+    kept::{KeptSetting, SealingSecret},
     keyring::{ConfiguredKeys, Keyring, LinkPurpose},
     registrar::{KeyringFollower, Registrar},
     reporter::UsageReporter,

@@ -75,6 +75,11 @@ impl MasterKey {
         fingerprint(&self.0, &[])
     }
 
+    /// Tells whether two texts are the same, to those who have this key.
+    pub(crate) fn fingerprint_of(&self, text: &str) -> Fingerprint {
+        fingerprint(&self.0, &[text.as_bytes()])
+    }
+
     pub(crate) fn seal(&self, sealed: Sealed<'_>, text: &str) -> Result<Vec<u8>, NodeError> {
         Ok(self.0.seal(&sealed.purpose(), text.as_bytes()).ok_or(ErrorCode::Internal)?)
     }
@@ -98,6 +103,8 @@ pub(crate) enum Sealed<'a> {
     WebhookUrls(&'a str),
     /// [`Vault::inherited`].
     Inherited,
+    /// A [`crate::KeptSetting`].
+    Setting,
 }
 
 impl Sealed<'_> {
@@ -107,6 +114,7 @@ impl Sealed<'_> {
             Self::Secret(key) => format!("API key {key}"),
             Self::WebhookUrls(application) => format!("webhooks of {application}"),
             Self::Inherited => "inherited secrets".to_owned(),
+            Self::Setting => "kept setting".to_owned(),
         }
     }
 }

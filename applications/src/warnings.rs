@@ -7,6 +7,7 @@ use state_machine::{State, withdrawals};
 
 use crate::{
     files::{self, KeyFiles},
+    kept::{self, KeptSetting, SealingSecret},
     keyring::Keyring,
     vault::MasterKey,
 };
@@ -62,7 +63,7 @@ pub(crate) fn of_applications(
     warnings
 }
 
-/// Of the keys in the files that do not work as they are written, or may do more than was meant.
+/// Of the keys in the files that do not work as they are written.
 pub(crate) fn of_keys(files: &KeyFiles, state: &State, master: Option<&MasterKey>) -> Vec<String> {
     let mut warnings = Vec::new();
     for key in files.keys.names() {
@@ -90,13 +91,38 @@ pub(crate) fn of_keys(files: &KeyFiles, state: &State, master: Option<&MasterKey
         };
         warnings.push(format!("The API key {key} {warning}"));
     }
+    warnings
+}
 
-    if !files.sections.is_empty() || state.applications.all().next().is_some() {
-        warnings.extend(files.undeclared_keys(state).iter().map(|key| {
-            format!(
-                "The API key {key} has all rights over all applications. List it in its application's keys, or confirm this with {key} = [\"all\"] below [key_grants]."
-            )
-        }));
+/// Of a key that has no rights because it stands beside applications, and nothing says whose it is.
+pub(crate) fn of_undeclared_key(key: &str) -> String {
+    format!(
+        "The API key {key} has no rights beside applications until it is declared. List it in its application's keys, or give it all rights with {key} = [\"all\"] below [key_grants]."
+    )
+}
+
+/// Of the secrets that have changed. `kept` has all that this node knows, and the cluster stores
+/// those that are not `unsaved`.
+pub(crate) fn of_secrets(
+    files: &KeyFiles,
+    kept: &[KeptSetting],
+    unsaved: &[KeptSetting],
+) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for setting in unsaved.iter().filter(|setting| !files.sealing_secrets.contains(setting)) {
+        if let KeptSetting::Secret(section, _) = setting {
+            warnings.push(format!(
+                "The earlier {} is only in this node's memory, and stored data may need it. Raise the feature level before you restart the node.",
+                section.key()
+            ));
+        }
+    }
+
+    let configured = kept::secrets_of(&files.sealing_secrets, SealingSecret::Sms).next();
+    if configured.is_some() && configured != kept::secrets_of(kept, SealingSecret::Sms).next() {
+        warnings.push(
+            "sms.secret has changed, but the cluster goes on with the one that its phone numbers are stored under. Set the earlier one again.".to_owned(),
+        );
     }
     warnings
 }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::Context as _;
+use applications::SealingSecret;
 use cluster_admin::EraseFiles;
 use im_server::{Chat, ServiceContext, oidc::OidcLogins};
 use live_origin::registry::BackEnd;
@@ -44,7 +45,8 @@ impl ChatServices {
             data: config.data.clone(),
             is_dev: config.dev,
         };
-        let sms = notify_sms::Sms::start(&config.sms, &context)?;
+        let sms_secrets = config.keyring.kept_secrets(SealingSecret::Sms);
+        let sms = notify_sms::Sms::start(&config.sms, sms_secrets, &context)?;
         let phones = sms.clone();
         let sections: Vec<im_export::Section> = vec![
             Box::new(notify_push::personal_data),
@@ -103,6 +105,7 @@ impl ChatServices {
         self.context.chat.set_secrets(&secrets, &config.lasting_chat_secret());
         self.context.secrets.set(secrets);
         self.oidc.set_secrets(config.lasting_chat_secrets());
+        self.sms.set_kept_secrets(config.keyring.kept_secrets(SealingSecret::Sms));
     }
 
     pub(crate) fn reload(&self, config: &Config) {

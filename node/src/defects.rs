@@ -1,18 +1,47 @@
-//! Settings that cannot work, although the rest of the node does. `stoa check` refuses them.
-//! `serve` only warns, because released versions started with them, and an upgrade must not stop a
-//! node.
+//! Settings that would let anybody in, or that cannot work although the rest of the node does.
+//!
+//! `stoa check` and a new node refuse them, and so does a reload that adds one. A node that has
+//! data starts, because an upgrade must not stop it. It runs without what would let anybody in, and
+//! reports a critical finding.
 
-use rustix::fs::{Access, access};
+use anyhow::ensure;
+use conditions::Condition;
+use proto::id::NodeId;
 
 use crate::{addresses, config::Config};
 
-/// All that a running node warns of: its defects, and what works but should not stay as it is.
-pub(crate) fn warnings(config: &Config) -> Vec<String> {
-    [find(config), config.warnings()].concat()
+const SETTING_REFUSED: Condition = Condition::new(
+    "settingRefused",
+    "Correct the setting in the files of all nodes, and reload them. `stoa check` lists each one.",
+    "/docs/reference/operating.html#refused-settings",
+)
+.critical();
+
+/// A sentence for each defect of a configuration as it was written.
+pub(crate) fn find(config: &Config) -> Vec<String> {
+    [config.open_access(), unworkable(config)].concat()
 }
 
-/// A sentence for each defect.
-pub(crate) fn find(config: &Config) -> Vec<String> {
+/// Refuses the defects, except those that the node has `already`.
+pub(crate) fn refuse(defects: &[String], already: &[String]) -> anyhow::Result<()> {
+    let new = defects.iter().filter(|defect| !already.contains(defect));
+    let new: Vec<&str> = new.map(String::as_str).collect();
+    ensure!(new.is_empty(), new.join("\n"));
+    Ok(())
+}
+
+/// Raises the finding for the defects with which a node runs, or clears it.
+pub(crate) fn report(node: NodeId, defects: &[String]) {
+    for defect in defects {
+        // Finding: settingRefused.
+        tracing::error!("a setting is refused: {defect}");
+    }
+    let text =
+        format!("Node {} refuses a part of its configuration: {}", node.0, defects.join(". "));
+    SETTING_REFUSED.set(&node.0.to_string(), (!defects.is_empty()).then_some(text));
+}
+
+fn unworkable(config: &Config) -> Vec<String> {
     let bind = config.media_bind();
     let unheard = config.rtc.node_ips.iter().filter(|ip| !addresses::is_heard(bind, **ip));
     let mut defects: Vec<String> =
@@ -26,14 +55,6 @@ pub(crate) fn find(config: &Config) -> Vec<String> {
         defects.push("cluster.http must be a URL such as https://a.example.org".to_owned());
     }
 
-    defects.extend(config.misplaced_settings());
-
-    if config.source.ignores("key_grants") {
-        defects.push(
-            "[key_grants] in keys_file limits no key: move it to the configuration file".to_owned(),
-        );
-    }
-
     let stores = [
         ("live.store", &config.live.store),
         ("files.store", &config.files.store),
@@ -44,35 +65,10 @@ pub(crate) fn find(config: &Config) -> Vec<String> {
             "{section}.bucket must be just a name such as \"recordings\"; the URL belongs in endpoint, and a path in folder"
         ));
     }
-
-    // A bare name is looked up in PATH.
-    let worker = &config.egress.worker;
-    let is_program = || worker.is_file() && access(worker, Access::EXEC_OK).is_ok();
-    if worker.components().count() > 1 && !is_program() {
-        defects.push(format!("egress.worker {} is no program", worker.display()));
-    }
     defects
 }
 
 fn is_ice_url(url: &str) -> bool {
     let scheme = url.split_once(':').map(|(scheme, _)| scheme.to_ascii_lowercase());
     matches!(scheme.as_deref(), Some("stun" | "stuns" | "turn" | "turns"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{Config, find};
-
-    #[test]
-    fn a_setting_among_the_api_keys_is_a_defect() {
-        for (name, value, defects) in [
-            ("path_prefix", "/stoa", 1),
-            ("bind", "::", 1),
-            ("data", "/var/lib/stoa", 1),
-            ("data", "/k3Zq8Lw0uXr5TnB7yVd2HsJ9cPf4GmA", 0),
-        ] {
-            let config = Config { keys: [(name.into(), value.into())].into(), ..Config::default() };
-            assert_eq!(find(&config).len(), defects, "{name} = {value}");
-        }
-    }
 }

@@ -64,6 +64,7 @@ async fn start_service(
         rooms: gateway.state().rooms.clone(),
         room_policy: shared.rooms.clone(),
         reloaded: shared.sip.clone(),
+        kept_secrets: shared.sip_secrets.clone(),
         mesh,
         shards,
         taps,

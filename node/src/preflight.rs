@@ -17,6 +17,7 @@ use rustix::fs::{Access, access};
 use crate::{
     addresses,
     config::{Config, Listener, Transport},
+    defects,
 };
 
 /// Refuses what would stop the node's start, or leave it unreachable. `media` are the addresses
@@ -25,6 +26,12 @@ pub(crate) fn check(config: &Config, media: &[IpAddr]) -> anyhow::Result<()> {
     check_network(config)?;
     check_files(config)?;
     if is_new_installation(config) {
+        let mut refused = defects::find(config);
+        // A node with peers may replace one that lost its disk, and only they know the first key.
+        if !config.cluster.has_peers() {
+            refused.extend(config.key_files().undeclared_in_new_cluster());
+        }
+        defects::refuse(&refused, &[])?;
         config.refuse_new_placeholders(None)?;
     }
     cluster_admin::backup::refuse_unfinished_restore(&config.data)?;

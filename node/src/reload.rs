@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::Context as _;
-use applications::{Keyring, KeyringFollower, Registrar};
+use applications::{Keyring, KeyringFollower, Registrar, SealingSecret};
 use conditions::Condition;
 use gateway::{
     GatewayState,
@@ -14,7 +14,10 @@ use live_service::LiveService;
 use operators::OperatorService;
 use platform_auth::{Keys, Reloadable};
 use platform_log::LogClient;
-use proto::error::{ErrorCode, NodeError};
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::NodeId,
+};
 use rooms_signal::node_api::RoomPolicy;
 use rooms_webhooks::{Receivers, Webhooks};
 use tokio::{signal::unix::Signal, sync::mpsc};
@@ -23,6 +26,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::{
     chat_services::ChatServices,
     config::{Config, Source},
+    defects,
     startup::{self, ReasonToWait},
     tls,
 };
@@ -39,10 +43,13 @@ pub(crate) struct SharedSettings {
     pub(crate) brand: Reloadable<gateway::Brand>,
     pub(crate) embed: Reloadable<gateway::EmbedOrigins>,
     pub(crate) keys: Keys,
+    pub(crate) node: NodeId,
     pub(crate) owners: Reloadable<meetings::OwnerPolicy>,
     pub(crate) reason_to_wait: ReasonToWait,
     pub(crate) rooms: Reloadable<RoomPolicy>,
     pub(crate) sip: Reloadable<phone_service::SipConfig>,
+    /// The values that `sip.secret` has had, the oldest first.
+    pub(crate) sip_secrets: Reloadable<Vec<String>>,
     pub(crate) warnings: Reloadable<Vec<String>>,
 }
 
@@ -54,17 +61,20 @@ impl SharedSettings {
         applications.configure(config.key_files(), None);
         applications.registered().await;
         config.keyring = applications.keyring();
+        defects::report(log.node(), &config.defects);
 
         Ok(Self {
             applications,
             brand: Reloadable::new(config.brand.load()?),
             embed: Reloadable::new(config.embed.load()?),
             keys,
+            node: log.node(),
             owners: Reloadable::new(config.meetings.policy(config.dev)),
             reason_to_wait: startup::first_reason(),
             rooms: Reloadable::new(config.room_policy()),
             sip: Reloadable::new(config.sip.clone()),
-            warnings: Reloadable::new(crate::defects::warnings(config)),
+            sip_secrets: Reloadable::new(config.keyring.kept_secrets(SealingSecret::Sip)),
+            warnings: Reloadable::new(config.warnings()),
         })
     }
 }
@@ -131,9 +141,12 @@ impl Reloader {
             (config.clone(), Arc::clone(&self.live), self.library.clone());
         let (services, webhooks, turn) =
             (self.services.clone(), self.webhooks.clone(), self.turn.clone());
+        let sip_secrets = self.shared.sip_secrets.clone();
         Box::new(move |keyring: &Keyring| {
             let config = Config { keyring: keyring.clone(), ..config.clone() };
-            live.set_keys(keyring.opening_secrets(), crate::live::access(&config));
+            let access = crate::live::access(&config);
+            live.set_keys(keyring.opening_secrets(), keyring.earlier_api_secrets(), access);
+            sip_secrets.set(keyring.kept_secrets(SealingSecret::Sip));
             services.set_secrets(&config);
             library.set_access(&config.library_settings());
             turn.iter().for_each(|turn| turn.rotate(&keyring.turn_secrets()));
@@ -154,9 +167,12 @@ impl Reloader {
     ) -> anyhow::Result<ConfigReload> {
         let Source { file, flags, .. } = started.source.clone();
         let load = move || Config::load(file.as_deref(), flags).and_then(checked);
-        let next = spawn::blocking(load).await??;
+        let mut next = spawn::blocking(load).await??;
         // It implies an API key and open streams, which must not reach a public listener.
         anyhow::ensure!(next.dev == started.dev, "dev can only change at a restart");
+        next.defects = defects::find(&next);
+        defects::refuse(&next.defects, &current.defects)?;
+        next.close_open_access();
         next.refuse_new_placeholders(Some(current))?;
         let (mut applied, mut restart_required) =
             (current.changes(&next)?, started.changes(&next)?);
@@ -164,11 +180,13 @@ impl Reloader {
         restart_required.retain(|key| !started.can_reload(key, &next));
         self.shared.applications.check(&next.key_files()).await?;
         self.apply(started, &next)?;
-        let mut warnings = crate::defects::warnings(&next);
+        defects::report(self.shared.node, &next.defects);
+        let mut warnings = next.warnings();
         let pending =
             restart_required.iter().map(|key| format!("{key} changes at the next restart."));
         *config_warnings = warnings.iter().cloned().chain(pending).collect();
         self.shared.warnings.set(config_warnings.clone());
+        warnings.extend_from_slice(&next.defects);
         *current = next;
         self.shared.applications.registered().await;
         self.webhooks.registered().await;

@@ -57,7 +57,7 @@ const CLOSE_WITHIN: Duration = Duration::from_secs(3);
 /// # Errors
 /// A port is taken, or the system refuses threads or sockets.
 pub(crate) async fn serve(mut config: Config, host: Host) -> anyhow::Result<()> {
-    let addresses = prepare_host(&config)?;
+    let addresses = prepare_host(&mut config)?;
     let Host { mut signals, connections, recorder, simulation, exit_deadline } = host;
     let hangups = signal(SignalKind::hangup())?;
     let index = im_search::Index::default();
@@ -262,10 +262,12 @@ fn edge_routes(live: &LiveService, process: &Arc<Process>) -> axum::Router {
 
 /// Refuses what cannot work on this host, and makes the data directory. Returns the addresses for
 /// media.
-fn prepare_host(config: &Config) -> anyhow::Result<Vec<IpAddr>> {
+fn prepare_host(config: &mut Config) -> anyhow::Result<Vec<IpAddr>> {
     let addresses = crate::addresses::for_media(config);
     crate::preflight::refuse_root_on_foreign_data(&config.data)?;
     crate::preflight::check(config, &addresses)?;
+    config.defects = crate::defects::find(config);
+    config.close_open_access();
     crate::preflight::try_ports(config)?;
 
     std::fs::create_dir_all(&config.data)
@@ -527,7 +529,7 @@ fn gateway_config(
 fn announce(config: &Config, addresses: &[IpAddr], metrics: &Metrics) {
     let http = config.http();
     tracing::info!(%http, media = ?metrics.media_addresses(), ?addresses, "serving");
-    for warning in crate::defects::warnings(config) {
+    for warning in config.warnings() {
         // Finding: configuration.
         tracing::warn!("{warning}");
     }

@@ -59,24 +59,29 @@ test("what cannot work is refused before a node starts", async () => {
   }
 });
 
-test("what spoils only a part of the node is refused by check, and is a warning at the start", async (t) => {
+test("a defect is refused by check and by a new node, and is critical on a node that has data", async (t) => {
   const defects = [
     ['rtc.ice_servers = [{ urls = ["turn.example.org:3478"] }]', /rtc.ice_servers.urls must begin/],
     ['cluster.http = "a.example.org"', /cluster.http must be a URL/],
-    ['egress.worker = "./missing"', /egress.worker .* is no program/],
     ['rtc.node_ips = ["127.0.0.1", "2001:db8::1"]', /rtc.node_ips advertises 2001:db8::1/],
+    ['keys.weak = "changeme"', /API key "weak" is in many examples/],
   ];
-  for (const [text, cause] of defects) {
-    writeFileSync(join(cwd, "stoa.toml"), text);
-    const ended = stoa("check", "--config", "stoa.toml");
-    assert.match(ended.stderr, cause);
-    assert.equal(ended.status, 78, text);
+  const all = defects.map(([text]) => text).join("\n");
+  writeFileSync(join(cwd, "stoa.toml"), all);
+  for (const [command, status] of [["check", 78], ["serve", 1]]) {
+    const ended = stoa(command, "--config", "stoa.toml");
+    for (const [, cause] of defects) assert.match(ended.stderr, cause);
+    assert.equal(ended.status, status, command);
   }
 
-  const node = await StoaNode.start({ config: defects.map(([text]) => text).join("\n") });
+  const node = await StoaNode.start({ config: "[chat]" });
   t.after(() => node.stop());
-  const { stdout } = stoa("cluster", "status", "--url", node.http);
+  writeFileSync(join(node.data, "stoa.toml"), all);
+  assert.equal(stoa("check", ...node.args.slice(1)).status, 78);
+  await node.killAndStartAgain();
+  const { stdout, status } = stoa("cluster", "status", "--url", node.http);
   for (const [, cause] of defects) assert.match(stdout, cause);
+  assert.equal(status, 3);
 });
 
 test("the configuration of a running node is valid", async (t) => {

@@ -220,7 +220,7 @@ scenario("those whom a killed node carried leave every roster, and the others he
 });
 
 extended("a follower that lost its leader and the majority is alive, not ready, and says that nobody leads", {}, async ({ later }) => {
-  const cluster = later(await Cluster.start(3, () => ({ env: { STOA_KEYS__WEAK: "changeme" } })));
+  const cluster = later(await Cluster.start(3, () => ({ env: { STOA_KEYS__WEAK: "5f0c9a7e3b1d48c6a2e9" } })));
   const leader = await cluster.leader();
   const one = cluster.all.find((node) => node !== cluster.nodes.get(leader));
   const others = cluster.all.filter((node) => node !== one);
@@ -236,7 +236,7 @@ extended("a follower that lost its leader and the majority is alive, not ready, 
   await until("the node not to be ready", async () => (await status("/readyz")) === 503);
   assert.equal(await status("/healthz"), 200);
   assert.match(await cluster.status(one), /nobody leads/);
-  assert.match(await cluster.status(one), /warning: .*The secret of API key "weak" is in many examples/);
+  assert.match(await cluster.status(one), /warning: .*The secret of API key "weak" has 20 bytes/);
   const unwell = await stoa("cluster", "status", "--json", "--url", one.http).catch((error) => error);
   assert.deepEqual([unwell.code, JSON.parse(unwell.stdout).health], [UNWELL, "critical"]);
   assert.equal(await figure("stoa_cluster_has_leader"), 0);

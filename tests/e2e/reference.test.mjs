@@ -281,7 +281,7 @@ function check(text) {
 
 /** Values for the keys whose default is missing or not valid. */
 const SAMPLES = {
-  keys: `{ ${KEY} = "${SECRET}", shop = "${"0123456789abcdef".repeat(2)}" }`,
+  keys: `{ ${KEY} = "${SECRET}", shop = "${SECRET}-shop" }`,
   "applications.NAME.keys": '["shop"]',
   "rtc.bind": '"127.0.0.1"',
   "rtc.ice_servers.urls": '["stun:stun.example.org"]',
@@ -296,7 +296,7 @@ const SAMPLES = {
   "callbacks.after.url": '"https://backend.example.org"',
   "webhook.tencent.url": '"https://backend.example.org"',
   "webhook.tencent.key": `"${"0123456789abcdef".repeat(2)}"`,
-  "sip.secret": `"${"0123456789abcdef".repeat(2)}"`,
+  "sip.secret": `"${SECRET}-sip"`,
   "sip.tls_port": "0",
   "sip.registrations.uri": '"sip:1000@sip.example.org"',
   "sip.registrations.password": '"a password"',

@@ -24,7 +24,7 @@ export function codeBlocks(page, language) {
 /** Replaces the manual's placeholders as its reader does, because a new node refuses them. */
 function withOwnSecrets(code) {
   return code
-    .replaceAll("replace-this-", "own-")
+    .replaceAll("replace-this-", "our-own-")
     .replaceAll("the output of openssl rand -hex 32", "9f1c2d6a7b3e4f50817263544a5b6c7d");
 }
 

@@ -24,7 +24,7 @@ export const WITH_KEY = { STOA_KEYS: `${KEY}: ${SECRET}` };
 /** The key that `--dev` adds, with which the manual's examples sign. */
 export const DEV_KEY = ["devkey", "secret"];
 /** For a node's environment: a second key, of whose secret the node warns. */
-export const WEAK_KEY = { STOA_KEYS: `${WITH_KEY.STOA_KEYS}\nweak: secret` };
+export const WEAK_KEY = { STOA_KEYS: `${WITH_KEY.STOA_KEYS}\nweak: 5f0c9a7e3b1d48c6a2e9` };
 /** The environment of a program whose LiveKit SDK is to find that key. */
 export const SDK_ENV = { ...process.env, LIVEKIT_API_KEY: KEY, LIVEKIT_API_SECRET: SECRET };
 /** For a node's environment: streams are published and played without a signature. */

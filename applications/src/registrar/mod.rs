@@ -32,6 +32,7 @@ use crate::{
     adoption,
     config::ConfigError,
     files::{self, KeyFiles},
+    kept::{self, KeptSetting},
     keyring::Keyring,
     vault::MasterKey,
     warnings,
@@ -61,6 +62,12 @@ struct Current {
     /// repeated.
     conflicts: BTreeMap<String, String>,
     history: KeyHistory,
+    /// As `history`, with the keys that are closed.
+    sealing_history: KeyHistory,
+    /// The settings that the cluster keeps, the oldest first, and after them the `unsaved` ones.
+    kept: Vec<KeptSetting>,
+    /// The settings that this node has run with, and that the cluster does not keep yet.
+    unsaved: Vec<KeptSetting>,
     /// The key that this node holds, which may not be the vault's.
     master: Option<MasterKey>,
     /// The key in the data folder.
@@ -138,8 +145,8 @@ impl Registrar {
     /// Checks the files of a reload. A node that cannot catch up goes by what it has stored.
     ///
     /// # Errors
-    /// A new application cannot be added, no key is left to operate the cluster, or a new key seems
-    /// to be meant for an application and would have all rights.
+    /// A new application cannot be added, no key is left to operate the cluster, or a key beside
+    /// applications is not declared.
     pub async fn check(&self, next: &KeyFiles) -> Result<(), ConfigError> {
         let log = &self.0.log;
         if next.sections.keys().any(|name| !self.is_registered(name)) {
@@ -158,7 +165,22 @@ impl Registrar {
         check_outside_key(next, &state)?;
         check_signers(next, &state)?;
         check_stored_keys(next, &state)?;
-        check_new_keys(&self.files(), next, &state)
+        let kept = self.0.current.lock().kept.clone();
+        check_declarations(&self.files(), next, &state, &kept)
+    }
+
+    /// Refuses the first application while a key of the files would lose its rights by it.
+    pub(crate) fn check_first_application(&self) -> Result<(), NodeError> {
+        let state = self.0.log.state();
+        let current = self.0.current.lock();
+        let keys = current.files.keys_to_declare(&state, &current.kept);
+        match keys.first().filter(|_| !current.files.has_applications(&state)) {
+            Some(key) => {
+                let message = warnings::of_undeclared_key(key);
+                Err(NodeError::new(ErrorCode::PreconditionFailed, message))
+            }
+            None => Ok(()),
+        }
     }
 
     /// Why a new application cannot be added to `count` others.
@@ -269,10 +291,18 @@ impl Shared {
         }
 
         let master = current.open_master(&state).cloned();
-        let keys = files.keys_in_force(&state, master.as_ref());
-        current.history = current.history.with(&files.deriving_keys(&state, &keys));
-        let keyring =
-            Keyring::of_node(current.history.clone(), master.as_ref(), &keys, &state, now);
+        current.update_kept(&state, master.as_ref());
+        current.update_undeclared(&state);
+        let keys = current.update_keys(&state, master.as_ref());
+        let keyring = Keyring::of_node(
+            current.history.clone(),
+            current.sealing_history.clone(),
+            current.kept.clone(),
+            master.as_ref(),
+            &keys,
+            &state,
+            now,
+        );
         // Before the keys, so that the first request with a new one can have its links signed.
         if keyring != current.keyring {
             current.follower.iter().for_each(|follower| follower(&keyring));
@@ -285,6 +315,7 @@ impl Shared {
             warnings::of_applications(&files, &current.conflicts, &state, &current.keyring),
             warnings::of_keys(&files, &state, master.as_ref()),
             warnings::of_withdrawn_keys(&state),
+            warnings::of_secrets(&files, &current.kept, &current.unsaved),
         ];
         let warnings = warnings.concat();
         if warnings != *self.warnings.get() {
@@ -294,6 +325,43 @@ impl Shared {
 }
 
 impl Current {
+    /// Joins what the cluster keeps and what this node has run with.
+    fn update_kept(&mut self, state: &State, master: Option<&MasterKey>) {
+        let only_key = self.files.only_operating_key(state).map(KeptSetting::OnlyOperatingKey);
+        for setting in self.files.sealing_secrets.iter().chain(&only_key) {
+            if !self.unsaved.contains(setting) {
+                self.unsaved.push(setting.clone());
+            }
+        }
+
+        let stored = kept::stored(state, master);
+        self.unsaved.retain(|setting| !stored.contains(setting));
+        self.kept = [stored, self.unsaved.clone()].concat();
+    }
+
+    fn update_undeclared(&mut self, state: &State) {
+        let mut undeclared = Vec::new();
+        if self.files.has_applications(state) {
+            undeclared = self.files.keys_to_declare(state, &self.kept);
+        }
+        if undeclared != self.files.undeclared {
+            Arc::make_mut(&mut self.files).undeclared = undeclared;
+        }
+    }
+
+    /// Returns the keys in force, and notes those from which secrets are derived.
+    fn update_keys(&mut self, state: &State, master: Option<&MasterKey>) -> Keys {
+        let all = self.files.keys_in_force(state, master);
+        let closed = self.files.closed_keys(&all);
+
+        let mut deriving = self.files.deriving_keys(state, &all);
+        self.sealing_history = self.sealing_history.with(&deriving);
+        deriving.retain(|key, _| !closed.contains(key));
+        self.history = self.history.with(&deriving);
+
+        all.without(&closed).with_earlier_secrets(kept::api_secrets(&self.kept, state))
+    }
+
     fn note_uses(&mut self, keys: &Keys) {
         for (key, at_s) in keys.last_uses() {
             self.last_uses.insert(key, LogTime(at_s * 1_000));
@@ -358,24 +426,27 @@ fn check_signers(next: &KeyFiles, state: &State) -> Result<(), ConfigError> {
     }
 }
 
-/// Refuses a new key with all rights that is named after an application, as `shop-2` is. Whoever
-/// rotates a customer's key easily forgets to list it.
-fn check_new_keys(before: &KeyFiles, next: &KeyFiles, state: &State) -> Result<(), ConfigError> {
-    let stored = state.applications.all().map(|application| application.name.as_str());
-    let applications = Vec::from_iter(stored.chain(next.sections.keys().map(String::as_str)));
-
-    for key in next.undeclared_keys(state).iter().filter(|key| !before.keys.contains(key)) {
-        let is_namesake = |application: &&&str| {
-            let rest = key.to_ascii_lowercase().strip_prefix(**application).map(str::to_owned);
-            rest.is_some_and(|rest| !rest.starts_with(char::is_alphabetic))
-        };
-        if let Some(application) = applications.iter().find(is_namesake) {
-            let cause = format!(
-                "it would have all rights over all applications; list it in the keys of \
-                 [applications.{application}], or confirm it with {key} = [\"all\"] below [key_grants]"
-            );
-            return Err(ConfigError::of_key(key, cause));
-        }
+/// Refuses a reload by which an undeclared key would stand beside applications, gain all rights or
+/// lose them. A key that is without rights already may stay so.
+fn check_declarations(
+    before: &KeyFiles,
+    next: &KeyFiles,
+    state: &State,
+    kept: &[KeptSetting],
+) -> Result<(), ConfigError> {
+    if !next.has_applications(state) {
+        return Ok(());
     }
-    Ok(())
+
+    let without_rights = next.keys_to_declare(state, kept);
+    let is_changed = |key: &String| {
+        !before.keys.contains(key)
+            || before.undeclared.contains(key) != without_rights.contains(key)
+    };
+    let Some(key) = next.unlimited_keys(state).into_iter().find(is_changed) else { return Ok(()) };
+    let cause = format!(
+        "beside applications it must be declared; list it in its application's keys, or give it \
+         all rights with {key} = [\"all\"] below [key_grants]"
+    );
+    Err(ConfigError::of_key(&key, cause))
 }

@@ -46,6 +46,12 @@ const KEYS_LOCKED: Condition = Condition::new(
     "Add an API key that has operated this cluster, or the one of its backup, to this node's files, and reload.",
     "/docs/operating/api-keys.html#if-it-does-not-work",
 );
+const KEY_UNDECLARED: Condition = Condition::new(
+    "keyUndeclared",
+    "Declare the key in the files of all nodes, and reload them.",
+    "/docs/operating/applications.html#if-it-does-not-work",
+)
+.critical();
 const MASTER_KEY_UNSAVED: Condition = Condition::new(
     "masterKeyUnsaved",
     "Make the data folder writable. Until then, keep this node's API keys when you restart it.",
@@ -161,6 +167,23 @@ impl Registrar {
             self.refresh();
         }
         self.save_master().await;
+
+        if log.level().has(Rule::KeptSecrets)
+            && let Some(command) = self.due_settings()
+        {
+            // What fails is still due at the next tick.
+            let _ = timeout(REGISTER_WITHIN, log.submit::<ApiKeys>(&command)).await;
+            self.refresh();
+        }
+    }
+
+    /// The command that keeps the settings which so far only this node knows.
+    fn due_settings(&self) -> Option<ApiKeyCommand> {
+        let current = self.0.current.lock();
+        let master = current.open_master(&self.0.log.state())?;
+        let settings: Vec<_> = current.unsaved.iter().filter_map(|it| it.seal(master)).collect();
+        (!settings.is_empty())
+            .then(|| ApiKeyCommand::KeepSettings { master: master.fingerprint(), settings })
     }
 
     fn due_of_keys(&self) -> Option<ApiKeyCommand> {
@@ -177,9 +200,10 @@ impl Registrar {
         let reported = state.api_keys.nodes().get(&node);
         let wrapping = || current.files.wrapping_secrets(&state);
         let is_current = reported.is_some_and(|reported| {
-            let lacks_wraps =
-                reported.wraps.is_empty() && master.is_some() && !wrapping().is_empty();
-            reported.keys == keys && reported.is_locked == master.is_none() && !lacks_wraps
+            // A key that has been closed must lose its wrap.
+            let wanted = wrapping().len();
+            let has_other_wraps = master.is_some() && wanted > 0 && reported.wraps.len() != wanted;
+            reported.keys == keys && reported.is_locked == master.is_none() && !has_other_wraps
         });
         if !is_current {
             let wraps = master.map(|master| master.wraps(&wrapping())).unwrap_or_default();
@@ -230,6 +254,11 @@ impl Registrar {
             &subject,
             is_judge.then(|| warnings::of_differing_files(&state, &members)).flatten(),
         );
+
+        let undeclared = self.files().undeclared.clone();
+        let sentences =
+            Vec::from_iter(undeclared.iter().map(|key| warnings::of_undeclared_key(key)));
+        KEY_UNDECLARED.set(&subject, (!sentences.is_empty()).then(|| sentences.join(" ")));
 
         let is_open = self.0.current.lock().open_master(&state).is_some();
         let is_locked = state.api_keys.vault().is_some() && !is_open;
@@ -361,7 +390,8 @@ fn new_vault(current: &Current, state: &State) -> Result<(Vault, NodeKeys), Node
         master: master.fingerprint(),
         seed: rand::random(),
         is_rotated: false,
-        inherited: master.seal(Sealed::Inherited, &keyring::inheritance(&current.history))?,
+        inherited: master
+            .seal(Sealed::Inherited, &keyring::inheritance(&current.sealing_history))?,
     };
     Ok((vault, NodeKeys { keys: current.files.fingerprints(state), wraps, is_locked: false }))
 }

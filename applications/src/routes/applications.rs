@@ -186,6 +186,7 @@ async fn create(
     }
     // Its key could not be made otherwise.
     customers.registrar.master()?;
+    customers.registrar.check_first_application()?;
 
     let (name, adopts) = (ApplicationName::from(new.name.as_str()), new.adopt == Some(true));
     let settings = customers.checked_settings(&name, new.settings)?;

@@ -293,6 +293,12 @@ impl Settings {
         is_set(&self.certificates).then_some(self.certificates.as_path())
     }
 
+    /// Whether it names nodes to form a cluster with, or to join.
+    #[must_use]
+    pub const fn has_peers(&self) -> bool {
+        !self.peers.is_empty()
+    }
+
     /// Whether the node joins a running cluster with a token.
     #[must_use]
     pub fn has_token(&self) -> bool {

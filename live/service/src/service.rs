@@ -222,9 +222,15 @@ impl LiveService {
         self.registry.set_applications(settings.streams.applications);
     }
 
-    /// Applies the API keys, with their secrets by name, and the rules of access.
-    pub fn set_keys(&self, keys: &BTreeMap<String, String>, access: StreamAccess) {
-        self.pulls.set_keys(keys);
+    /// Applies the API keys, with their present and `earlier` secrets by name, and the rules of
+    /// access.
+    pub fn set_keys(
+        &self,
+        keys: &BTreeMap<String, String>,
+        earlier: &[(String, String)],
+        access: StreamAccess,
+    ) {
+        self.pulls.set_keys(keys, earlier);
         self.registry.set_access(access);
     }
 

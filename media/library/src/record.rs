@@ -11,7 +11,7 @@ use media_model::{
     timeline::Timeline,
     track,
 };
-use platform_auth::secret::Secrets;
+use platform_auth::secret::{Secret, Secrets};
 use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, Serialize};
 use state_library::library as rows;
@@ -34,6 +34,9 @@ pub struct AssetRecord {
     pub files: Vec<StoredFile>,
     /// How its playback is encrypted, with the secrets.
     pub encryption: Option<Encryption>,
+    /// The secret that opened `encryption`. Content keys are derived from it, so that segments in
+    /// caches still play after the library's secret has changed.
+    pub content_secret: Option<Secret>,
     /// What its publication waits for, beside the tasks that protect it.
     pub publish_when: rows::PublishWhen,
     /// The ids of the files that are not part of its published version.
@@ -226,14 +229,18 @@ impl AssetRecord {
         files: Vec<rows::File>,
         secrets: &Secrets,
     ) -> Result<Self, NodeError> {
-        let open = |sealed: &Vec<u8>| {
+        let Some(sealed) = &row.encryption else { return Self::without_encryption(row, files) };
+        let open = |secret: &Secret| Some((secret.clone(), secret.open(ENCRYPTION_SEAL, sealed)?));
+        let (secret, json) = secrets.all().find_map(open).ok_or_else(|| {
             let message = "the asset's encryption was sealed with another library.secret";
-            let json = secrets.open(ENCRYPTION_SEAL, sealed);
-            let json = json.ok_or_else(|| NodeError::new(ErrorCode::Internal, message))?;
-            serde_json::from_slice(&json).map_err(unreadable)
-        };
-        let encryption = row.encryption.as_ref().map(open).transpose()?;
-        Ok(Self { encryption, ..Self::without_encryption(row, files)? })
+            NodeError::new(ErrorCode::Internal, message)
+        })?;
+
+        Ok(Self {
+            encryption: Some(serde_json::from_slice(&json).map_err(unreadable)?),
+            content_secret: Some(secret),
+            ..Self::without_encryption(row, files)?
+        })
     }
 
     /// For editing and deleting, which must work whatever the secret is.
@@ -246,6 +253,7 @@ impl AssetRecord {
             scope: Scope { library: row.spec.library, key: row.spec.key },
             files: files.into_iter().map(StoredFile::read).collect::<Result<_, _>>()?,
             encryption: None,
+            content_secret: None,
             publish_when: row.publication.when,
             superseded: BTreeSet::new(),
             watermarks: row.publication.watermarks,

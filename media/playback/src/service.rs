@@ -147,7 +147,8 @@ impl Playback {
     ) -> Result<Arc<KeySet>, Error> {
         let Some(encryption) = &record.encryption else { return Ok(Arc::new(KeySet::Clear)) };
         let Some(server) = &encryption.key_server else {
-            let secret = &self.context.access.get().secrets.current;
+            let access = self.context.access.get();
+            let secret = record.content_secret.as_ref().unwrap_or(&access.secrets.current);
             return Ok(Arc::new(KeySet::own(encryption, &record.asset.id, secret)));
         };
         let members: Vec<_> = files

@@ -20,6 +20,8 @@ use crate::{
 
 /// A container's health check gives up a little later.
 const READY_WITHIN: Duration = Duration::from_secs(4);
+/// A cluster keeps its earlier secrets only from that level on, and its data may need them.
+const REPLACE_AFTER_RAISE: &str = "this node would start without those settings; data may be sealed under a secret, so replace one only when the cluster has feature level 7";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -68,10 +70,17 @@ pub(crate) fn report_valid(config: &Config) -> anyhow::Result<()> {
 
 fn on_this_machine(config: Config) -> anyhow::Result<Config> {
     preflight::check(&config, &addresses::for_media(&config))?;
-    match defects::find(&config).into_iter().next() {
-        Some(defect) => Err(anyhow::Error::msg(defect)),
-        None => Ok(config),
+    let mut defects = defects::find(&config);
+    if !config.open_access().is_empty() {
+        defects.push(REPLACE_AFTER_RAISE.to_owned());
     }
+    defects::refuse(&defects, &[])?;
+
+    // Only the cluster knows whether such a key is revoked, an application's, or its first one.
+    for warning in config.key_files().undeclared_in_new_cluster() {
+        writeln!(std::io::stderr(), "warning: {warning}")?;
+    }
+    Ok(config)
 }
 
 async fn check_ready(config: &Config) -> anyhow::Result<()> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::ensure;
-use applications::KeyFiles;
+use applications::{KeptSetting, KeyFiles, SealingSecret};
 use state_machine::outbox::RECEIVERS_MAX;
 
 use super::Config;
@@ -26,14 +26,35 @@ impl Config {
             ("push.webhook.api_key", &self.push.providers.webhook.api_key),
         ];
         let named = signers.into_iter().filter(|(_, key)| !key.is_empty());
+        // Development mode adds a key of its own, and is open anyway.
+        let declared =
+            self.keys.keys().filter(|key| self.dev || self.key_grants.contains_key(*key));
+        let declared = declared.cloned().collect();
         KeyFiles {
             sections: self.applications.clone(),
             keys: self.key_settings().keys(),
-            declared: self.key_grants.keys().cloned().collect(),
+            declared,
+            refused: self.refused_keys().into_iter().map(|(key, _)| key).collect(),
+            undeclared: Vec::new(),
+            sealing_secrets: [self.source.closed_secrets.clone(), self.sealing_secrets()].concat(),
             signers: named.map(|(setting, key)| (setting, key.clone())).collect(),
             of_callbacks: self.callbacks.applications().map(ToString::to_string).collect(),
             spare_webhooks: self.spare_webhooks(),
         }
+    }
+
+    /// The secrets under which stored values are sealed.
+    pub(super) fn sealing_secrets(&self) -> Vec<KeptSetting> {
+        let sections = [
+            (SealingSecret::Chat, &self.chat.secret),
+            (SealingSecret::Library, &self.library.secret),
+            (SealingSecret::Sms, &self.sms.secret.0),
+            (SealingSecret::Sip, &self.sip.secret),
+        ];
+        let given = sections.into_iter().filter(|(_, secret)| !secret.is_empty());
+        let given = given.map(|(section, secret)| KeptSetting::Secret(section, secret.clone()));
+        let keys = self.keys.clone().into_iter();
+        given.chain(keys.map(|(name, secret)| KeptSetting::ApiKey { name, secret })).collect()
     }
 
     /// How many webhook addresses it leaves to the applications that the cluster stores.

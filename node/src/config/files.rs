@@ -68,6 +68,17 @@ pub(super) fn ignored_beside_keys(
     Ok(names)
 }
 
+/// The API keys that `[key_grants]` or `library.separate_keys` names in `keys_file`.
+pub(super) fn limited_beside_keys(file: &Path) -> anyhow::Result<Vec<String>> {
+    let entries = parse(&read("keys_file", file)?).unwrap_or_default();
+    let grants = entries.get("key_grants").and_then(Value::as_object);
+    let separate = entries.get("library").and_then(|it| it.get("separate_keys")?.as_array());
+
+    let limited = grants.into_iter().flat_map(|grants| grants.keys().map(String::as_str));
+    let separate = separate.into_iter().flatten().filter_map(Value::as_str);
+    Ok(limited.chain(separate).map(str::to_owned).collect())
+}
+
 /// Reads TOML. An error names the line and the usual mistake, and quotes no value.
 pub(super) fn parse(text: &str) -> anyhow::Result<Map<String, Value>> {
     super::nesting::check_toml(text)?;

@@ -5,7 +5,8 @@
 //!
 //! Codemap: `settings` the keys; `files` and `environment` the sources, which `layers` merges;
 //! `values` the spellings of times, sizes and ports; `reader` and `unknown_keys` the errors;
-//! `listeners` the ports; `domain` what follows from a name; `livekit` LiveKit's keys.
+//! `listeners` the ports; `domain` what follows from a name; `livekit` LiveKit's keys; `secrets`
+//! which can be guessed; `open_access` the settings that would let anybody in.
 
 mod aliases;
 mod application_sections;
@@ -23,6 +24,7 @@ pub(crate) mod livekit;
 mod log_targets;
 mod named_files;
 mod nesting;
+mod open_access;
 mod reader;
 #[cfg(test)]
 mod reference;
@@ -43,6 +45,7 @@ use std::{
 
 use anyhow::{Context, bail};
 use live_core::srt::PASSPHRASE_BYTES;
+use rustix::fs::{Access, access};
 use serde_json::Map;
 
 pub(crate) use self::{
@@ -97,6 +100,10 @@ pub(crate) struct Source {
     environment_keys: Vec<String>,
     /// What the files held that its keys name.
     digests: FileDigests,
+    /// The API keys whose limits stand in `keys_file`, where they have no effect.
+    limited_in_vain: Vec<String>,
+    /// The sealing secrets as they were written, if the node runs without some of them.
+    closed_secrets: Vec<applications::KeptSetting>,
 }
 
 impl Source {
@@ -213,10 +220,14 @@ impl Config {
         }
         let mut warnings = Vec::new();
         let mut ignored = Vec::new();
+        let mut limited_in_vain = Vec::new();
         if !config.keys_file.as_os_str().is_empty() {
             let folder = file.and_then(Path::parent).unwrap_or_else(|| Path::new(""));
             let keys_file = folder.join(&config.keys_file);
             ignored = files::ignored_beside_keys(&keys_file, [&written.into(), layers.merged()])?;
+            if !ignored.is_empty() {
+                limited_in_vain = files::limited_beside_keys(&keys_file)?;
+            }
             for (key, secret) in files::keys(&keys_file, &mut warnings)? {
                 if *config.keys.entry(key.clone()).or_insert_with(|| secret.clone()) != secret {
                     bail!("API key {key:?} has one secret in [keys] and another in keys_file");
@@ -238,6 +249,8 @@ impl Config {
             ignored,
             environment_keys,
             digests: FileDigests::default(),
+            limited_in_vain,
+            closed_secrets: Vec::new(),
         };
         config.override_by(flags);
         config.keyring = applications::Keyring::of_files(&config.keys_of_cluster());
@@ -267,6 +280,12 @@ impl Config {
             let warning =
                 "sip.port is 0 or off, so SIP has a random port. Remove sip.secret to turn it off.";
             warnings.push(warning.to_owned());
+        }
+        // A bare name is looked up in PATH.
+        let worker = &self.egress.worker;
+        let is_program = || worker.is_file() && access(worker, Access::EXEC_OK).is_ok();
+        if worker.components().count() > 1 && !is_program() {
+            warnings.push(format!("egress.worker {} is no program.", worker.display()));
         }
         if self.hides_media() {
             warnings.push(format!(

@@ -1,6 +1,6 @@
-//! Checks of secrets. An empty one lets anyone sign tokens, so a node does not start with it. A
-//! placeholder is refused where it is new, and gets a warning where an installation has it already.
-//! Any other secret that can be guessed gets a warning.
+//! Checks of secrets. No node starts with an empty one. One that can be guessed and would let
+//! anybody in is left to `open_access`. Of the other secrets, a placeholder is refused where it is
+//! new, and gets a warning where an installation has it already.
 
 use std::{net::IpAddr, path::Path};
 
@@ -11,6 +11,8 @@ use super::{Config, domain::Domain, values::Quantity};
 /// As long as what HMAC-SHA-256 makes: a shorter key is easier to guess than its signature (RFC
 /// 7518, 3.2).
 const SECRET_BYTES_MIN: usize = 32;
+/// A shorter secret is within reach of whoever has one signature and tries all secrets offline.
+const GUESSABLE_BELOW_BYTES: usize = 16;
 /// Fewer different bytes are a pattern.
 const DIFFERENT_BYTES_MIN: usize = 6;
 /// Words of examples and templates, in small letters and without what stands between them; repeated
@@ -46,8 +48,10 @@ const EXAMPLES: [&str; 5] = ["firstsecret", "secondsecret", "thekey", "thesecret
 const UNFILLED: [(&str, &str); 4] = [("${", "}"), ("{{", "}}"), ("$(", ")"), ("<%", "%>")];
 /// What other services call the public half of a key, written like [`WELL_KNOWN`].
 const IDENTIFIER_LABELS: [&str; 2] = ["accesskeyid", "secretid"];
-/// The comment signs of other formats, a byte order mark, and curly quotes.
-const STRAY_MARKS: [char; 5] = ['/', ';', '\u{feff}', '\u{2018}', '\u{201c}'];
+/// The comment signs of other formats.
+const COMMENT_SIGNS: [char; 3] = ['#', '/', ';'];
+/// A byte order mark, and curly quotes.
+const STRAY_MARKS: [char; 3] = ['\u{feff}', '\u{2018}', '\u{201c}'];
 
 /// A configured secret: where it is written, and what it is.
 type Secret<'c> = (String, &'c str);
@@ -58,8 +62,8 @@ type Secret<'c> = (String, &'c str);
 enum Misplaced {
     /// No node starts with it.
     Refused,
-    /// Released versions started with it, so it is a defect.
-    Tolerated,
+    /// A node that has data starts, and refuses that key.
+    KeyRefused,
 }
 
 impl Misplaced {
@@ -67,7 +71,7 @@ impl Misplaced {
     fn of(name: &str, value: &str) -> Option<Self> {
         let is_address = value.parse::<IpAddr>().is_ok();
         match name {
-            "bind" if is_address => Some(Self::Tolerated),
+            "bind" if is_address => Some(Self::KeyRefused),
             "domain" | "public_ip" => {
                 (is_address || value.parse::<Domain>().is_ok()).then_some(Self::Refused)
             }
@@ -75,31 +79,21 @@ impl Misplaced {
                 value.parse::<u32>().is_ok().then_some(Self::Refused)
             }
             _ if value.parse::<bool>().is_ok() => Some(Self::Refused),
-            "path_prefix" | "keys_file" => Some(Self::Tolerated),
+            "path_prefix" | "keys_file" => Some(Self::KeyRefused),
             "data" => (value.contains('/') && !value.contains(char::is_uppercase))
-                .then_some(Self::Tolerated),
+                .then_some(Self::KeyRefused),
             _ => None,
         }
     }
 
-    /// A sentence for each setting of this kind.
-    fn find(self, config: &Config) -> Vec<String> {
-        let keys = config.keys.iter().filter(|(name, value)| Self::of(name, value) == Some(self));
-        keys.map(|(name, _)| {
-            format!(
-                "{name} stands among the API keys, so anyone who guesses its value has all rights; the setting belongs above the first section"
-            )
-        })
-        .collect()
+    fn describe(name: &str) -> String {
+        format!(
+            "{name} stands among the API keys, so anyone who guesses its value has all rights; the setting belongs above the first section"
+        )
     }
 }
 
 impl Config {
-    /// A sentence for each setting below `[keys]` with which a node starts nevertheless.
-    pub(crate) fn misplaced_settings(&self) -> Vec<String> {
-        Misplaced::Tolerated.find(self)
-    }
-
     /// Refuses the manual's examples and unfilled templates as secrets, except those that the
     /// `running` configuration has in the same setting.
     pub(crate) fn refuse_new_placeholders(&self, running: Option<&Self>) -> anyhow::Result<()> {
@@ -189,8 +183,11 @@ pub(super) fn check(config: &Config) -> anyhow::Result<()> {
             "{name} is empty, so that anyone could sign with it; `openssl rand -hex 32` makes a good one"
         );
     }
-    if let Some(setting) = Misplaced::Refused.find(config).into_iter().next() {
-        bail!(setting);
+    let mut keys = config.keys.iter();
+    if let Some((name, _)) =
+        keys.find(|(name, value)| Misplaced::of(name, value) == Some(Misplaced::Refused))
+    {
+        bail!(Misplaced::describe(name));
     }
     Ok(())
 }
@@ -202,35 +199,48 @@ pub(super) fn warnings(config: &Config) -> Vec<String> {
     let shared = cluster_secret(config).unwrap_or_default();
     let others = other_secrets(config, &shared).into_iter();
     let copied = others.filter(|(_, secret)| public_text(secret).is_some());
-    let weak = own.chain(copied).filter_map(|(name, secret)| {
+
+    // What is refused has a sentence of its own.
+    let refused = config.refused_secrets();
+    let working = own.chain(copied).filter(|(_, secret)| !refused.contains(secret));
+    let weak = working.filter_map(|(name, secret)| {
         let why = weakness(secret)?;
         let name = name.replacen("the secret", "The secret", 1).replacen("a key", "A key", 1);
         Some(format!(
-            "{name} {why}: anyone who guesses it has all its rights. Make a better one with `openssl rand -hex 32`, and use it wherever this one is used."
+            "{name} {why}. Make a better one with `openssl rand -hex 32`, and use it wherever this one is used."
         ))
     });
-    let mut warnings: Vec<String> = weak.collect();
-    warnings.extend(config.keys.keys().map(String::as_str).filter_map(name_warning));
 
-    if config.live.push.keys.iter().any(|key| config.live.play.keys.contains(key)) {
-        warnings.push(
-            "live.push.keys and live.play.keys share a key, so every viewer can publish. Give each its own.".to_owned(),
-        );
-    }
-    warnings
+    let stray = config.keys.keys().filter(|name| name.starts_with(STRAY_MARKS)).map(|name| {
+        format!("API key {name:?} works, and its first character is part of its name. Remove the key or that character.")
+    });
+    weak.chain(stray).collect()
 }
 
-/// A warning if the name suggests that its line was not meant as this API key.
-fn name_warning(name: &str) -> Option<String> {
-    let plain = plain_letters(name);
-    if IDENTIFIER_LABELS.iter().any(|label| plain.ends_with(label)) {
+/// Why an API key would let in somebody who was not meant to have it, as a sentence.
+pub(super) fn fault_of_key(name: &str, secret: &str) -> Option<String> {
+    if Misplaced::of(name, secret).is_some() {
+        return Some(Misplaced::describe(name));
+    }
+    if IDENTIFIER_LABELS.iter().any(|label| plain_letters(name).ends_with(label)) {
         return Some(format!(
-            "API key {name:?} seems to have an identifier as its secret: anyone who knows that has all its rights. Remove it, and write the pair as one key, with the identifier as its name."
+            "API key {name:?} seems to have an identifier as its secret, so anyone who knows that has all its rights; write the pair as one key, with the identifier as its name"
         ));
     }
-    name.starts_with(STRAY_MARKS).then(|| {
-        format!("API key {name:?} works, and its first character is part of its name. Remove the key or that character.")
-    })
+    if name.starts_with(COMMENT_SIGNS) {
+        return Some(format!(
+            "API key {name:?} looks like a comment, but would still work; remove its line"
+        ));
+    }
+    fault_of_secret(&format!("the secret of API key {name:?}"), secret)
+}
+
+/// A sentence about the `setting`, if anybody can guess its secret.
+pub(super) fn fault_of_secret(setting: &str, secret: &str) -> Option<String> {
+    let why = guessability(secret)?;
+    Some(format!(
+        "{setting} {why}, so that anyone could sign with it; `openssl rand -hex 32` makes a good one"
+    ))
 }
 
 fn plain_letters(text: &str) -> String {
@@ -244,12 +254,19 @@ fn is_variable(text: &str) -> bool {
     name.is_some_and(|name| name.chars().all(|it| matches!(it, 'A'..='Z' | '0'..='9' | '_')))
 }
 
+/// Why a secret should be replaced.
 fn weakness(secret: &str) -> Option<String> {
+    let short = || format!("has {} bytes, fewer than {SECRET_BYTES_MIN}", secret.len());
+    guessability(secret).or_else(|| (secret.len() < SECRET_BYTES_MIN).then(short))
+}
+
+/// Why anybody can guess a secret.
+fn guessability(secret: &str) -> Option<String> {
     if let Some(why) = public_text(secret) {
         return Some(why.to_owned());
     }
-    if secret.len() < SECRET_BYTES_MIN {
-        return Some(format!("has {} bytes, fewer than {SECRET_BYTES_MIN}", secret.len()));
+    if secret.len() < GUESSABLE_BELOW_BYTES {
+        return Some(format!("has {} bytes, fewer than {GUESSABLE_BELOW_BYTES}", secret.len()));
     }
     let different: std::collections::BTreeSet<u8> = secret.bytes().collect();
     (different.len() < DIFFERENT_BYTES_MIN).then(|| "repeats a few letters".to_owned())
@@ -263,8 +280,7 @@ fn public_text(secret: &str) -> Option<&'static str> {
     placeholder(secret).or_else(|| is_well_known.then_some("is in many examples"))
 }
 
-/// Why this text only stands for a secret, if it does. [`WELL_KNOWN`] words are chosen on purpose:
-/// LiveKit's tools and tests work with `secret`.
+/// Why this text only stands for a secret, if it does.
 fn placeholder(secret: &str) -> Option<&'static str> {
     let encloses = |(before, after): &(&str, &str)| {
         secret.split_once(before).is_some_and(|(_, rest)| rest.contains(after))
@@ -316,7 +332,8 @@ mod tests {
             let shared = cluster_secret(&config).unwrap_or_default();
             let secrets = all_secrets(&config, &shared);
             let placeholders = secrets.iter().filter(|(_, it)| placeholder(it).is_some());
-            assert_eq!((placeholders.count(), warnings(&config).len()), (count, count), "{block}");
+            let reported = warnings(&config).len() + config.refused_secrets().len();
+            assert_eq!((placeholders.count(), reported), (count, count), "{block}");
             found += count;
         }
         assert!(found >= 12, "{found}");
@@ -340,16 +357,6 @@ mod tests {
             std::fs::write(&file, format!("{secret}\n")).unwrap();
             assert_eq!(count_warnings(&from_file), count, "{secret}");
             assert_eq!(count_warnings(&format!("cluster.secret = '{secret}'")), count, "{secret}");
-        }
-    }
-
-    #[test]
-    fn a_label_or_a_comment_as_the_name_of_a_key_is_warned_of() {
-        for (name, count) in
-            [("SecretId", 1), ("aws_access_key_id", 1), ("// old", 1), ("; old", 1), ("AKIDx", 0)]
-        {
-            let text = format!("[keys]\n'{name}' = '9f1c2d6a7b3e4f50817263544a5b6c7d'");
-            assert_eq!(count_warnings(&text), count, "{name}");
         }
     }
 

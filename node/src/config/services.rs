@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
+use applications::SealingSecret;
 use platform_auth::{
     KeySettings, Token,
     secret::{Secret, Secrets},
@@ -172,7 +173,8 @@ impl Config {
 
     /// [`Self::lasting_chat_secret`], and those that have sealed values before it.
     pub(crate) fn lasting_chat_secrets(&self) -> Secrets {
-        let earlier = self.keyring.sealing_secrets().all().cloned().collect();
+        let mut earlier: Vec<Secret> = self.keyring.sealing_secrets().all().cloned().collect();
+        earlier.extend(self.keyring.kept_secrets(SealingSecret::Chat).iter().map(Secret::from));
         Secrets { current: self.lasting_chat_secret(), earlier }
     }
 

@@ -54,14 +54,15 @@ pub(crate) struct Config {
     /// the node's own paths. Empty means the root.
     pub(crate) path_prefix: String,
     /// The API keys, as `name = "secret"`. A node needs at least one, and all nodes need the same.
-    /// An empty secret is refused, and one below 32 bytes causes a warning. `STOA_KEYS` adds keys
-    /// as lines of `name: secret`.
+    /// A secret that is well known or has fewer than 16 bytes is refused, and one below 32 bytes
+    /// causes a warning. `STOA_KEYS` adds keys as lines of `name: secret`.
     pub(crate) keys: BTreeMap<String, String>,
     /// A file with more API keys, as lines of `name = "secret"` or `name: secret`. The path is
     /// relative to the configuration file.
     pub(crate) keys_file: PathBuf,
     /// The grants that an API key may sign, as `name = ["roomJoin", "im"]`. A key that is not
-    /// listed may sign all of them, unless it is in `library.separate_keys`.
+    /// listed may sign all of them, unless it is in `library.separate_keys`. Beside applications,
+    /// it has no rights unless an application lists it or it is the cluster's only key.
     pub(crate) key_grants: BTreeMap<String, Vec<String>>,
     /// An [application](../operating/applications.md), which owns the names that begin with
     /// `NAME--`. Give all nodes the same sections.
@@ -146,6 +147,9 @@ pub(crate) struct Config {
     /// What the node signs and seals with; not a key.
     #[serde(skip)]
     pub(crate) keyring: Keyring,
+    /// The defects with which the node runs, as sentences; not a key.
+    #[serde(skip)]
+    pub(crate) defects: Vec<String>,
     /// The program's version; not a key.
     #[serde(skip)]
     pub(crate) program: String,
@@ -530,6 +534,7 @@ impl Default for Config {
             webhook: Webhook::default(),
             cluster: cluster_join::Settings::default(),
             level_max: Level::MAX,
+            defects: Vec::new(),
             program: String::new(),
             public: PublicAddresses::default(),
             skip_entries: Vec::new(),

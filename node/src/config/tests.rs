@@ -398,14 +398,18 @@ fn what_has_no_effect_in_a_keys_file_is_named() {
     let pointer = "keys_file = 'keys.toml'";
     std::fs::write(&main, pointer).unwrap();
     let read = |file: &Path, beside: &str| {
-        std::fs::write(&keys, format!("{beside}\n[keys]\na = 'b'\nc = 'd'")).unwrap();
+        let secret = "9f1c2d6a7b3e4f50817263544a5b6c7d";
+        std::fs::write(&keys, format!("{beside}\n[keys]\na = '{secret}'\nc = '{secret}'")).unwrap();
         Config::load(Some(file), Flags::default())
     };
 
     let error = read(&main, "applications.shop.keys = ['c']").unwrap_err().to_string();
     assert!(error.contains("[applications] in keys_file"), "{error}");
     let grants = "key_grants.c = ['roomJoin']";
-    assert_eq!(crate::defects::find(&read(&main, grants).unwrap()).len(), 1);
+    assert_eq!(read(&main, grants).unwrap().key_files().refused, ["c"]);
+
+    let separate = read(&main, "library.separate_keys = ['c']").unwrap();
+    assert_eq!(separate.key_files().refused, ["c"]);
 
     let config = read(&main, "above = 'hunter2'\nchat.sign_up = true").unwrap();
     assert!(config.warnings().concat().contains("ignored there: above, chat."));
@@ -463,8 +467,8 @@ fn settings_that_hardly_do_what_was_meant_cause_a_warning() {
         ("bind = '127.0.0.1'", "rtc.bind", false),
         ("data = '~/stoa'", "working directory", true),
         ("data = ''", "working directory", true),
-        ("live.push.keys = ['a', 'b']\nlive.play.keys = ['b']", "share a key", true),
-        ("live.push.keys = ['a']\nlive.play.keys = ['b']", "share a key", false),
+        ("egress.worker = './missing'", "is no program", true),
+        ("keys.a = 'k3Zq8Lw0uXr5TnB7'", "has 16 bytes, fewer than 32", true),
     ] {
         std::fs::write(&file, text).unwrap();
         let warnings = Config::read(Some(file.path()), Flags::default()).unwrap().warnings();

@@ -7,7 +7,7 @@ use std::{
 };
 
 use anyhow::ensure;
-use applications::{ConfiguredKeys, Keyring, LinkPurpose};
+use applications::{ConfiguredKeys, Keyring, LinkPurpose, SealingSecret};
 use media_api::{Access, AssetLinkKeys};
 use media_engines::Engines;
 use platform_auth::secret::{Secret, Secrets};
@@ -21,8 +21,8 @@ const SECRET_BYTES_MIN: usize = 32;
 pub(crate) struct LibraryConfig {
     /// The secret that signs URLs, derives content keys and seals the secrets of requests. It
     /// needs at least 32 bytes, and must be the same on all nodes. Empty means `chat.secret`.
-    /// Set it before you encrypt assets, because an asset that was encrypted under another
-    /// secret does not play.
+    /// A change ends the URLs of assets. The cluster keeps the earlier secret for what it has
+    /// sealed, so encrypted assets go on playing.
     pub(crate) secret: String,
     /// The API keys that each have a library of their own; all others share one. Unless
     /// `key_grants` lists such a key or it is the only one, it may not sign `nodeAdmin` and
@@ -174,8 +174,12 @@ impl Settings<'_> {
             play: link_keys(LinkPurpose::Asset, configured),
             preview: link_keys(LinkPurpose::Preview, ConfiguredKeys::default()),
         };
+        let mut sealing = self.configured_before(keyring.sealing_secrets());
+        for section in [SealingSecret::Library, SealingSecret::Chat] {
+            sealing.earlier.extend(keyring.kept_secrets(section).iter().map(Secret::from));
+        }
         Access {
-            secrets: self.configured_before(keyring.sealing_secrets()),
+            secrets: sealing,
             links,
             separate_keys: library.separate_keys.clone(),
             public_url: library.public_url.base().to_owned(),

@@ -14,7 +14,7 @@ fn config() -> Value {
 }
 
 /// The finding with a name, after checking that the status has exactly the health's.
-async fn finding(node: &Node, name: &str) -> Option<Value> {
+pub(crate) async fn finding(node: &Node, name: &str) -> Option<Value> {
     let health = node.operator().get("/v1/health").ok().await;
     let status = node.operator().get("/v1/nodes").ok().await;
     let find = |answer: &Value| {

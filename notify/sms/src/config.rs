@@ -13,8 +13,8 @@ use crate::setup::Setup;
 #[serde(default)]
 pub struct Config {
     /// The secret that protects stored numbers, texts and codes, of at least 32 bytes. It is
-    /// required with a carrier, except in development mode. Back it up and never change it: while
-    /// accounts have numbers, another secret gets no codes.
+    /// required with a carrier, except in development mode. The cluster keeps the first one, and
+    /// goes on with it if the setting changes.
     pub secret: SecretText,
     /// The countries that may be sent to, as ISO 3166-1 alpha-2 codes, or `["*"]` for all. They
     /// are required with a carrier. `US` is not all of +1, nor `RU` all of +7.

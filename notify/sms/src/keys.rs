@@ -41,6 +41,14 @@ impl Keys {
         Self(Secret::from(secret))
     }
 
+    /// Chooses among the values that `sms.secret` has had, the oldest first. Rows are looked up by
+    /// MACs, so the secret cannot change: it is the one with the `stored` fingerprint, or else the
+    /// oldest.
+    pub(crate) fn lasting(kept: &[String], stored: Option<Digest>) -> Option<Self> {
+        let matching = kept.iter().find(|secret| Some(Self::new(secret).fingerprint()) == stored);
+        matching.or_else(|| kept.first()).map(|secret| Self::new(secret))
+    }
+
     pub(crate) fn digest(&self, purpose: &str, parts: &[&[u8]]) -> Digest {
         Digest(self.0.mac(purpose, parts).first_chunk().copied().unwrap_or_default())
     }

@@ -40,12 +40,13 @@ use std::sync::Arc;
 
 use axum::extract::FromRef;
 use im_server::{Chat, ServiceContext};
+use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use platform_http::{Error, rest::Endpoints};
 use platform_log::jobs::Runner;
 use proto::{error::ErrorCode, im::UserId, level::Rule, store::View};
 use serde_json::{Value, json};
-use state_chat_services::sms::{Channel, Dispatch, Output, SmsCommand, phones};
+use state_chat_services::sms::{Channel, Digest, Dispatch, Output, SmsCommand, phones};
 use state_machine::jobs::Jobs;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -56,7 +57,7 @@ pub use self::{
     number::{NumberError, PhoneNumber},
     text::{TextError, render},
 };
-use self::{dispatch::DispatchWorker, setup::Setup};
+use self::{dispatch::DispatchWorker, keys::Keys, setup::Setup};
 
 /// The service on one node. Cheap to clone.
 #[derive(Clone)]
@@ -64,20 +65,47 @@ pub struct Sms {
     context: ServiceContext,
     /// `None` while there is no carrier.
     setup: Reloadable<Option<Arc<Setup>>>,
+    /// What `setup` is made from.
+    sources: Arc<Mutex<SetupSources>>,
     stopping: CancellationToken,
     tasks: TaskTracker,
 }
 
+struct SetupSources {
+    config: Config,
+    /// The values that `sms.secret` has had in this cluster, the oldest first.
+    kept_secrets: Vec<String>,
+    /// The fingerprint of the secret under which the rows had numbers when the service began.
+    stored_secret: Option<Digest>,
+}
+
+impl SetupSources {
+    fn setup(&self, is_dev: bool) -> Result<Option<Arc<Setup>>, ConfigError> {
+        let Some(mut setup) = Setup::new(&self.config, is_dev)? else { return Ok(None) };
+        if let Some(keys) = Keys::lasting(&self.kept_secrets, self.stored_secret) {
+            setup.keys = keys;
+        }
+        Ok(Some(Arc::new(setup)))
+    }
+}
+
 impl Sms {
-    /// Starts it. Without a carrier it does nothing until a reload brings one.
+    /// Starts it. Without a carrier it does nothing until a reload brings one. `kept_secrets` are
+    /// as for [`Self::set_kept_secrets`].
     ///
     /// # Errors
     /// The configuration is invalid.
-    pub fn start(config: &Config, context: &ServiceContext) -> Result<Self, ConfigError> {
+    pub fn start(
+        config: &Config,
+        kept_secrets: Vec<String>,
+        context: &ServiceContext,
+    ) -> Result<Self, ConfigError> {
         telemetry::register();
+        let sources = SetupSources { config: config.clone(), kept_secrets, stored_secret: None };
         let sms = Self {
             context: context.clone(),
-            setup: Reloadable::new(Setup::new(config, context.is_dev)?.map(Arc::new)),
+            setup: Reloadable::new(sources.setup(context.is_dev)?),
+            sources: Arc::new(Mutex::new(sources)),
             stopping: CancellationToken::new(),
             tasks: TaskTracker::new(),
         };
@@ -104,8 +132,32 @@ impl Sms {
 
     /// Applies a checked configuration.
     pub fn reload(&self, config: &Config) {
-        match Setup::new(config, self.context.is_dev) {
-            Ok(setup) => self.setup.set(setup.map(Arc::new)),
+        let mut sources = self.sources.lock();
+        sources.config = config.clone();
+        self.apply(&sources);
+    }
+
+    /// Takes the values that `sms.secret` has had in this cluster, the oldest first.
+    pub fn set_kept_secrets(&self, secrets: Vec<String>) {
+        let mut sources = self.sources.lock();
+        if sources.kept_secrets != secrets {
+            sources.kept_secrets = secrets;
+            self.apply(&sources);
+        }
+    }
+
+    /// Reads which secret the stored numbers need, in case that is not the oldest one.
+    async fn read_stored_secret(&self) {
+        if let Ok(stored @ Some(_)) = self.context.log.read(phones::stored_secret).await {
+            let mut sources = self.sources.lock();
+            sources.stored_secret = stored;
+            self.apply(&sources);
+        }
+    }
+
+    fn apply(&self, sources: &SetupSources) {
+        match sources.setup(self.context.is_dev) {
+            Ok(setup) => self.setup.set(setup),
             // No finding: a reload has checked the section before.
             Err(error) => tracing::error!(%error, "[sms] is invalid and was not reloaded"),
         }
@@ -121,6 +173,7 @@ impl Sms {
         if self.stopping.run_until_cancelled(self.until_configured()).await.is_none() {
             return;
         }
+        self.read_stored_secret().await;
         let runner = Runner::start(&self.context.log, Arc::new(DispatchWorker(self.clone())));
         let work = async { tokio::join!(self.keep_job(), telemetry::run(&self)) };
         self.stopping.run_until_cancelled(work).await;

@@ -13,7 +13,7 @@ use crate::resolver::name_server;
 #[serde(default)]
 pub struct SipConfig {
     /// Turns the telephone on, and encrypts the passwords of trunks and all PINs. After a change,
-    /// those must be set again.
+    /// the cluster keeps the earlier secret for what it has encrypted.
     pub secret: String,
     /// The port for SIP over UDP and TCP. Unset means 5060, or `port_base` plus 12 if that was
     /// moved.

@@ -61,7 +61,7 @@ impl Phone {
     }
 
     pub(crate) fn open_credentials(&self, sealed: &[u8]) -> Option<Credentials> {
-        let both = self.secret.open(SEALED_FOR, sealed)?;
+        let both = self.unseal(SEALED_FOR, sealed)?;
         let [username, password]: [String; 2] = serde_json::from_slice(&both).ok()?;
         Some(Credentials { username, password })
     }

@@ -209,7 +209,7 @@ impl Phone {
     }
 
     async fn open_if_valid(&self, pin: &MeetingPin) -> Result<Option<ValidPin>, Error> {
-        let opened = self.secret.open(SEALED_FOR, &pin.sealed);
+        let opened = self.unseal(SEALED_FOR, &pin.sealed);
         let opened = opened.and_then(|bytes| String::from_utf8(bytes).ok());
         let Some((digits, link)) = opened.as_deref().and_then(|text| text.split_once(' ')) else {
             return Ok(None);
@@ -263,6 +263,6 @@ impl Phone {
 
     fn maker_digest(&self, maker: &Caller) -> MakerDigest {
         let identity = maker.identity.as_ref().map_or("", Identity::as_str);
-        self.secret.mac("sip pin maker", &[identity.as_bytes()])
+        self.lookup_digest("sip pin maker", identity)
     }
 }

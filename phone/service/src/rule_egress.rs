@@ -105,7 +105,7 @@ impl Phone {
 
     /// `None`: the rule has no egress, or it was sealed under another `sip.secret`.
     pub(crate) fn open_egress(&self, appendix: &Appendix) -> Option<RuleEgress> {
-        let opened = self.secret.open(SEALED_FOR, &appendix.sealed_egress)?;
+        let opened = self.unseal(SEALED_FOR, &appendix.sealed_egress)?;
         RuleEgress::decode(&*opened).ok()
     }
 

@@ -63,6 +63,8 @@ pub struct PhoneParts {
     pub room_policy: Reloadable<RoomPolicy>,
     /// The section as of the last reload, for its limits, prefixes and registrations.
     pub reloaded: Reloadable<SipConfig>,
+    /// The values that `sip.secret` has had in this cluster, the oldest first.
+    pub kept_secrets: Reloadable<Vec<String>>,
     pub mesh: Mesh,
     pub shards: Vec<ShardHandle>,
     pub taps: mpsc::Sender<TapRequest>,
@@ -235,6 +237,21 @@ impl Phone {
     /// Whether this node takes new calls.
     pub(crate) fn is_serving(&self) -> bool {
         !self.node.api.draining() && !self.hang_up.is_cancelled()
+    }
+
+    /// Decrypts a stored value, whichever `sip.secret` has sealed it.
+    pub(crate) fn unseal(&self, purpose: &str, sealed: &[u8]) -> Option<Vec<u8>> {
+        self.secret.open(purpose, sealed).or_else(|| {
+            let kept = self.node.kept_secrets.get();
+            kept.iter().find_map(|secret| Secret::from(secret).open(purpose, sealed))
+        })
+    }
+
+    /// The digest by which a stored value is looked up. The cluster's first `sip.secret` makes it,
+    /// so that it stays the same when that setting changes.
+    pub(crate) fn lookup_digest(&self, purpose: &str, value: &str) -> [u8; 32] {
+        let first = self.node.kept_secrets.get().first().map(Secret::from);
+        first.as_ref().unwrap_or(&self.secret).mac(purpose, &[value.as_bytes()])
     }
 
     /// What stands for a number in an identity. It is keyed, because numbers are easy to try.

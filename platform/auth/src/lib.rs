@@ -180,8 +180,14 @@ pub enum SignError {
 #[derive(Clone, Default)]
 pub struct Keys(Reloadable<KeySet>, Reloadable<RetiredSecrets>);
 
-/// The secrets of revoked keys that only open sealed values, by name.
-type RetiredSecrets = BTreeMap<String, String>;
+/// The secrets that only open sealed values.
+#[derive(Clone, Default)]
+struct RetiredSecrets {
+    /// Those of revoked keys, by name.
+    revoked: BTreeMap<String, String>,
+    /// All that keys of the files have had, each after its key's name.
+    of_files: Vec<(String, String)>,
+}
 
 /// API keys by name.
 type KeySet = BTreeMap<String, ApiKey>;

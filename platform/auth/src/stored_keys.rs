@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::atomic::Ordering};
 
-use crate::{ApiKey, KeyGrants, KeySet, Keys, Reloadable, Token};
+use crate::{ApiKey, KeyGrants, KeySet, Keys, Reloadable, RetiredSecrets, Token};
 
 /// Most further signatures with which a refused webhook or callback is tried at once.
 const OTHER_SIGNATURES_MAX: usize = 3;
@@ -40,14 +40,37 @@ impl Keys {
 
     /// The same keys, with the secrets of revoked ones that still open sealed values.
     #[must_use]
-    pub fn with_retired(self, retired: BTreeMap<String, String>) -> Self {
+    pub fn with_retired(self, revoked: BTreeMap<String, String>) -> Self {
+        let retired = RetiredSecrets { revoked, ..RetiredSecrets::clone(&self.1.get()) };
         Self(self.0, Reloadable::new(retired))
+    }
+
+    /// The same keys, with the names and secrets that keys of the files have had. Those secrets
+    /// still open sealed values.
+    #[must_use]
+    pub fn with_earlier_secrets(self, of_files: Vec<(String, String)>) -> Self {
+        let retired = RetiredSecrets { of_files, ..RetiredSecrets::clone(&self.1.get()) };
+        Self(self.0, Reloadable::new(retired))
+    }
+
+    /// What [`Self::with_earlier_secrets`] was given.
+    #[must_use]
+    pub fn earlier_secrets(&self) -> Vec<(String, String)> {
+        self.1.get().of_files.clone()
+    }
+
+    /// A copy that lacks the keys of these names.
+    #[must_use]
+    pub fn without(&self, names: &[String]) -> Self {
+        let mut keys = KeySet::clone(&self.0.get());
+        keys.retain(|name, _| !names.contains(name));
+        Self(Reloadable::new(keys), Reloadable::new(RetiredSecrets::clone(&self.1.get())))
     }
 
     /// The secrets that open sealed values, by the name of their key.
     #[must_use]
     pub fn opening_secrets(&self) -> BTreeMap<String, String> {
-        let mut secrets = BTreeMap::clone(&self.1.get());
+        let mut secrets = self.1.get().revoked.clone();
         secrets.extend(self.lasting_secrets());
         secrets
     }

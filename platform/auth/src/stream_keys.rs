@@ -79,7 +79,9 @@ pub(crate) fn seal(keys: &Keys, api_key: &str, purpose: &str, text: &str) -> Opt
 pub(crate) fn open(keys: &Keys, purpose: &str, ciphertext: &str) -> Option<String> {
     let sealed = BASE64.decode(ciphertext).ok()?;
     let open_with = |secret: String| Secret::from(secret).open(purpose, &sealed);
-    String::from_utf8(keys.opening_secrets().into_values().find_map(open_with)?).ok()
+    let present = keys.opening_secrets().into_values().find_map(open_with);
+    let earlier = || keys.earlier_secrets().into_iter().find_map(|(_, secret)| open_with(secret));
+    String::from_utf8(present.or_else(earlier)?).ok()
 }
 
 #[cfg(test)]
@@ -107,6 +109,9 @@ mod tests {
             assert_eq!(open_target(&keys(&["a", "b"]), &sealed).as_ref(), Some(&target));
             assert_eq!(open_target(&keys(&["a"]), &sealed), None);
             assert_eq!(open_target(&keys(&["a"]), &target).as_ref(), Some(&target), "in clear");
+            let earlier = vec![("b".to_owned(), "secret of b".to_owned())];
+            let changed = keys(&["a"]).with_earlier_secrets(earlier);
+            assert_eq!(open_target(&changed, &sealed).as_ref(), Some(&target));
             let moved = Target { url: sealed.url.replace("a.example", "b.example") };
             assert_eq!(open_target(&keys(&["b"]), &moved), None);
         }

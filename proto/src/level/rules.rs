@@ -249,6 +249,7 @@ rules! {
     7 Calls VerifiedSessionsEnd "A call under a verified name ends with its account's tokens, also after a move into another meeting.";
 
     // doors
+    7 Access KeptSecrets "The cluster keeps each configured secret that has sealed its data, so changing one loses nothing.";
 
     // calls
     7 Calls EgressEndsWithMeeting "Every egress ends when its room closes. An empty room stays open a minute longer for a broadcast, or after a node's failure.";

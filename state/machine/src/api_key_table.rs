@@ -26,6 +26,8 @@ const NODE_KEYS: Table<(NodeId, NodeKeys)> = Table::with_tag(TAG, 2);
 /// By name, for the keys of files too: the name, and the time if the key was ever used. A key that
 /// has left all files keeps its row, so that it can still be revoked.
 pub(crate) const LAST_USES: Table<(String, Option<LogTime>)> = Table::with_tag(TAG, 3);
+/// By position, the oldest first.
+const SETTINGS: Table<SealedSetting> = Table::with_tag(TAG, 7);
 
 /// Random bytes from which, with the master key, signing keys are derived. Alone they are no
 /// secret.
@@ -88,6 +90,14 @@ pub struct NodeKeys {
     pub is_locked: bool,
 }
 
+/// A setting of a node's configuration that the cluster keeps, such as a secret that seals rows.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SealedSetting {
+    /// The same for the same setting, whichever node has sealed it.
+    pub fingerprint: Fingerprint,
+    pub sealed: Vec<u8>,
+}
+
 /// The stored keys, the vault, and what the nodes have in their files. A clone shares them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ApiKeyTable(Arc<Contents>);
@@ -97,6 +107,7 @@ struct Contents {
     keys: BTreeMap<String, Arc<StoredKey>>,
     vault: Option<Vault>,
     nodes: BTreeMap<NodeId, NodeKeys>,
+    settings: Vec<SealedSetting>,
 }
 
 impl ApiKeyTable {
@@ -106,6 +117,7 @@ impl ApiKeyTable {
             keys: keys.map(|key| (key.name.clone(), Arc::new(key))).collect(),
             vault: VAULT.get(rows, &[]),
             nodes: NODE_KEYS.list(rows, &[], usize::MAX).into_iter().collect(),
+            settings: SETTINGS.list(rows, &[], usize::MAX),
         }))
     }
 
@@ -143,6 +155,12 @@ impl ApiKeyTable {
         self.0.vault.as_ref()
     }
 
+    /// The kept settings, the oldest first.
+    #[must_use]
+    pub fn settings(&self) -> &[SealedSetting] {
+        &self.0.settings
+    }
+
     /// What each node has last reported.
     #[must_use]
     pub fn nodes(&self) -> &BTreeMap<NodeId, NodeKeys> {
@@ -174,6 +192,12 @@ pub(crate) fn put_vault(tx: &mut Transaction<'_>, vault: Vault) {
 pub(crate) fn put_node(tx: &mut Transaction<'_>, node: NodeId, keys: NodeKeys) {
     NODE_KEYS.put(tx, &node.0.to_be_bytes(), &(node, keys.clone()));
     contents(tx).nodes.insert(node, keys);
+}
+
+pub(crate) fn push_setting(tx: &mut Transaction<'_>, setting: SealedSetting) {
+    let position = tx.state().api_keys.settings().len() as u64;
+    SETTINGS.put(tx, &position.to_be_bytes(), &setting);
+    contents(tx).settings.push(setting);
 }
 
 pub(crate) fn remove_node(tx: &mut Transaction<'_>, node: NodeId) {

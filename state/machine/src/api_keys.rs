@@ -18,7 +18,8 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Domain, Growth, Tick, Transaction,
     api_key_table::{
-        self, ApiKeyTable, Fingerprint, KeySecrets, LAST_USES, NodeKeys, Seed, StoredKey, Vault,
+        self, ApiKeyTable, Fingerprint, KeySecrets, LAST_USES, NodeKeys, SealedSetting, Seed,
+        StoredKey, Vault,
     },
     application_table, applications,
     endings::{self, Maker},
@@ -32,6 +33,8 @@ const KEYS_MAX: usize = 50_000;
 /// Most earlier secrets of one key that are accepted. Whoever loses a new secret rotates again, and
 /// the deployed one must go on working.
 const PREVIOUS_MAX: usize = 3;
+/// Most kept settings.
+const SETTINGS_MAX: usize = 10_000;
 
 /// A change of the keys or the vault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -70,6 +73,8 @@ pub enum ApiKeyCommand {
     NoteUses(Vec<(String, LogTime)>),
     /// Does what is due for the keys and applications that have left the files.
     SettleWithdrawals,
+    /// Keeps those of these settings that are new. They are sealed under this master key.
+    KeepSettings { master: Fingerprint, settings: Vec<SealedSetting> },
 }
 
 /// A key that is to be stored.
@@ -97,6 +102,9 @@ impl Domain for ApiKeys {
     fn level(command: &ApiKeyCommand) -> Level {
         if matches!(command, ApiKeyCommand::SettleWithdrawals) {
             return Rule::RemovalWithdraws.level();
+        }
+        if matches!(command, ApiKeyCommand::KeepSettings { .. }) {
+            return Rule::KeptSecrets.level();
         }
         Rule::StoredKeys.level()
     }
@@ -129,6 +137,7 @@ impl Domain for ApiKeys {
                 api_key_table::put_key(tx, StoredKey { secrets: Some(secrets), ..key });
             }
             ApiKeyCommand::Revoke { name, application } => revoke(tx, name, application),
+            ApiKeyCommand::KeepSettings { master, settings } => keep(tx, master, settings)?,
             ApiKeyCommand::NoteUses(uses) => {
                 uses.into_iter().for_each(|(name, at)| note_use(tx, name, Some(at)));
                 return Ok(());
@@ -199,6 +208,29 @@ fn report(tx: &mut Transaction<'_>, node: NodeId, mut keys: NodeKeys, master: Op
     }
     keys.keys.keys().for_each(|name| note_use(tx, name.clone(), None));
     api_key_table::put_node(tx, node, keys);
+}
+
+fn keep(
+    tx: &mut Transaction<'_>,
+    master: Fingerprint,
+    settings: Vec<SealedSetting>,
+) -> Result<(), NodeError> {
+    let table = &tx.state().api_keys;
+    if table.vault().is_none_or(|vault| vault.master != master) {
+        return Err(NodeError::new(ErrorCode::PreconditionFailed, "the vault was replaced"));
+    }
+    if table.settings().len() + settings.len() > SETTINGS_MAX {
+        let message = format!("the cluster keeps {SETTINGS_MAX} secrets already");
+        return Err(NodeError::new(ErrorCode::TooMany, message));
+    }
+
+    for setting in settings {
+        let kept = tx.state().api_keys.settings();
+        if kept.iter().all(|known| known.fingerprint != setting.fingerprint) {
+            api_key_table::push_setting(tx, setting);
+        }
+    }
+    Ok(())
 }
 
 fn note_use(tx: &mut Transaction<'_>, name: String, at: Option<LogTime>) {

@@ -61,7 +61,7 @@ scenario("a URL signed with Tencent's formula publishes, and one with another ke
   await shell(publish, node, { cwd: scratch });
 
   const txTime = (Math.floor(Date.now() / 1000) + 3600).toString(16).toUpperCase();
-  const txSecret = createHash("md5").update(`own-primary-play-keyshow${txTime}`).digest("hex");
+  const txSecret = createHash("md5").update(`our-own-primary-play-keyshow${txTime}`).digest("hex");
   const playlist = `${node.http}/live/show.m3u8?txSecret=${txSecret}&txTime=${txTime}`;
   assert.equal((await ffprobe(playlist)).video.height, 90);
 });

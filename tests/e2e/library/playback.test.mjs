@@ -9,6 +9,7 @@ import { pathToFileURL } from "node:url";
 
 import { operatorToken } from "../../harness/call-history.mjs";
 import { EAGER, ffmpeg, ffprobe, film, LibraryClient, libraryToken, scratch } from "../../harness/library.mjs";
+import { StoaNode } from "../../harness/node.mjs";
 import { bytesOf, checksums, decrypted, encryptedByShaka, keyIdOf, ladder, mediaDataOf, saved, startKeyServer, streamsOf, textOf } from "../../harness/playback.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -206,6 +207,21 @@ scenario("with AES-128 FFmpeg plays by the signed key, and nothing clear is give
   await encrypt(id, { keyNumber: 1 });
   assert.notDeepEqual(await bytesOf((await streamsOf(library().url(urls.hls)))[0].key), key);
   assert.equal(await statusOf(streams[0].segments[0]), 404);
+});
+
+scenario("an encrypted asset keeps its key when the library's secret is changed", {}, async ({ later }) => {
+  const withSecret = (which) => ({ ...EAGER, STOA_LIBRARY__SECRET: `the ${which} secret of the library, long enough` });
+  const node = await StoaNode.start({ env: withSecret("earlier") });
+  later({ log: node.log, close: () => node.stop() });
+  const own = new LibraryClient(node);
+  const { id } = await own.upload(await richFilm());
+  await own.ask("PUT", `/v1/assets/${id}/encryption`, { scheme: "aes128" });
+  const key = async () => bytesOf((await streamsOf(own.url((await own.play(id)).hls)))[0].key);
+  const before = await key();
+
+  node.env = withSecret("later");
+  await node.killAndStartAgain();
+  assert.deepEqual(await key(), before);
 });
 
 scenario("Shaka Packager decrypts every rendition in cenc and cbcs to the clear frames, and no copy is stored", shared, async () => {

@@ -446,7 +446,7 @@ extended(
   "a reload changes the viewers' key at edges, and shuts an edge of the second tier out",
   shared,
   async ({ room, later }) => {
-    const stolenKey = "f".repeat(64);
+    const stolenKey = `${EDGE_KEY}-stolen`;
     const node = await ownNode(later, liveSection([EDGE_KEY, stolenKey]));
     const { upper, lower } = await twoTiers(node, later);
     const stolen = later(await edgeOf([upper, node], "stolen", { key: stolenKey }));
@@ -455,13 +455,13 @@ extended(
       [lower, stolen].map((edge) => later(new Player(flv(edge, room))).plays()),
     );
 
-    await configure(node, liveSection([EDGE_KEY], "renewed"), {});
+    await configure(node, liveSection([EDGE_KEY], "a-renewed-key-for-viewers"), {});
     await within("the stolen edge's stream to end", leaving.ended);
     await staying.plays();
     assert.deepEqual(await readiness(lower, stolen), [200, 503]);
     assert.deepEqual(await metrics([node, upper], "stoa_edge_copies"), [1, 1]);
     assert.equal(await errorAt(flv(lower, room)), "StreamDenied");
-    assert.equal(await errorAt(flv(lower, room, { key: "renewed" })), undefined);
+    assert.equal(await errorAt(flv(lower, room, { key: "a-renewed-key-for-viewers" })), undefined);
 
     await configure(node, liveSection([]), {});
     await within("the other edges' stream to end", staying.ended);

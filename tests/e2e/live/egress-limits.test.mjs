@@ -96,7 +96,7 @@ scenario("private targets need egress.private_networks, and stream keys are stor
 
   await reload(node, settings("", NEXT));
   const shown = async () => (await ask(node, backEnd(NEXT), "GET", ingress)).body.ingresses?.[0];
-  assert.equal((await until("the next key to be in force", shown)).streamKey ?? "", "");
+  assert.equal((await until("the next key to be in force", shown)).streamKey, streamKey);
   later(push(rtmp(node, streamKey), { size: "160x90" }));
   await until("the encoder to be admitted with its old key", async () => (await shown()).state === "live");
 });

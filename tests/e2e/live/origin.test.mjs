@@ -8,18 +8,20 @@ import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { decode, faults, newFfmpeg, play, playByGstreamer, probe, push } from "./kit/stream.mjs";
 import { until } from "../../harness/wait.mjs";
 
-const KEY = "a-key-for-live";
-const config = `[live.push]\nkeys = ["${KEY}"]\n[live.play]\nkeys = ["${KEY}"]\n`;
+const PUSH_KEY = "a-key-for-encoders";
+const PLAY_KEY = "a-key-for-viewers";
+const config = `[live.push]\nkeys = ["${PUSH_KEY}"]\n[live.play]\nkeys = ["${PLAY_KEY}"]\n`;
 const shared = stage({ node: { config } });
 
 /** A query that is good for a stream for an hour. */
-function signed(stream, { key = KEY, ahead = 3600 } = {}) {
+function signed(stream, { key = PLAY_KEY, ahead = 3600 } = {}) {
   const time = Math.floor(Date.now() / 1000 + ahead).toString(16).toUpperCase();
   const secret = createHash("md5").update(key + stream + time).digest("hex");
   return `txSecret=${secret}&txTime=${time}`;
 }
 
 const rtmp = (stream, query = signed(stream)) => `rtmp://127.0.0.1:${shared.node.base + 11}/live/${stream}?${query}`;
+const pushUrl = (stream) => rtmp(stream, signed(stream, { key: PUSH_KEY }));
 const http = (stream, ending, query = signed(stream)) => `${shared.node.http}/live/${stream}.${ending}?${query}`;
 
 /** Waits until a stream can be played. */
@@ -32,7 +34,7 @@ async function live(stream) {
 }
 
 scenario("what an encoder pushes is played by RTMP, HTTP-FLV and HLS without a fault in time", shared, async ({ room, later }) => {
-  later(push(rtmp(room)));
+  later(push(pushUrl(room)));
   await live(room);
   for (const url of [rtmp(room), http(room, "flv"), http(room, "m3u8")]) {
     const seen = await probe(url, 6);
@@ -47,7 +49,7 @@ scenario("what an encoder pushes is played by RTMP, HTTP-FLV and HLS without a f
 });
 
 extended("mpv plays a stream by every protocol and has nothing to complain of", shared, async ({ room, later }) => {
-  later(push(rtmp(room)));
+  later(push(pushUrl(room)));
   await live(room);
   const urls = [rtmp(room), http(room, "flv"), http(room, "m3u8")];
   for (const [way, seen] of (await Promise.all(urls.map((url) => play(url, 5)))).entries()) {
@@ -57,7 +59,7 @@ extended("mpv plays a stream by every protocol and has nothing to complain of", 
 });
 
 extended("GStreamer reads a stream by HTTP-FLV and HLS", shared, async ({ room, later }) => {
-  later(push(rtmp(room)));
+  later(push(pushUrl(room)));
   await live(room);
   for (const url of [http(room, "flv"), http(room, "m3u8")]) {
     const { times, complaints } = await playByGstreamer(url, 75);
@@ -75,7 +77,7 @@ const ENHANCED = {
 for (const [codec, coder] of Object.entries(ENHANCED)) {
   (codec === "hevc" ? scenario : extended)(`${codec} that an encoder not made by us sends by Enhanced RTMP is played by RTMP and HTTP-FLV`, shared, async ({ room, later }) => {
     const program = newFfmpeg();
-    later(push(rtmp(room), { program, coder, size: "160x90", fps: 15 }));
+    later(push(pushUrl(room), { program, coder, size: "160x90", fps: 15 }));
     await live(room);
     for (const url of [rtmp(room), http(room, "flv")]) {
       const seen = await decode(program, url, 3);
@@ -85,7 +87,7 @@ for (const [codec, coder] of Object.entries(ENHANCED)) {
 }
 
 scenario("a URL without a good signature is refused at every endpoint", shared, async ({ room, later }) => {
-  later(push(rtmp(room)));
+  later(push(pushUrl(room)));
   await live(room);
   const bad = { unsigned: "", forged: signed(room, { key: "guess" }), expired: signed(room, { ahead: -10 }), stolen: signed("other") };
   for (const [why, query] of Object.entries(bad)) {
@@ -141,15 +143,15 @@ scenario("an address behind a proxy that is denied is refused at every HTTP endp
 });
 
 scenario("a second encoder does not take a stream away from the first", shared, async ({ room, later }) => {
-  const first = later(push(rtmp(room)));
+  const first = later(push(pushUrl(room)));
   await live(room);
-  assert.notEqual(await later(push(rtmp(room), { seconds: 5 })).ended, 0);
+  assert.notEqual(await later(push(pushUrl(room), { seconds: 5 })).ended, 0);
   assert.equal(first.child.exitCode, null);
   assert.equal((await probe(http(room, "flv"), 1)).code, 0);
 });
 
 scenario("viewers stay when an encoder dies and comes back", shared, async ({ room, later }) => {
-  const encoder = () => later(push(rtmp(room), { size: "160x90" }));
+  const encoder = () => later(push(pushUrl(room), { size: "160x90" }));
   const first = encoder();
   await live(room);
   const watching = probe(http(room, "flv"), 8);
@@ -162,7 +164,7 @@ scenario("viewers stay when an encoder dies and comes back", shared, async ({ ro
 });
 
 scenario("who comes to a stream that has ended is told so", shared, async ({ room, later }) => {
-  const encoder = later(push(rtmp(room)));
+  const encoder = later(push(pushUrl(room)));
   await live(room);
   await encoder.close("SIGINT");
   await until("the live to be over", async () => (await fetch(http(room, "flv"))).status === 410);

@@ -45,7 +45,7 @@ scenario("a phone number is enough to sign up, and logs in again after the API k
   later(await Chatter.connect(node, "ada", { token: tokens.accessToken, device: "phone" }));
   await ok(node, "POST", "/sessions/refresh", { body: { refreshToken: tokens.refreshToken } });
 
-  Object.assign(node.env, { STOA_KEYS: `another: ${"k".repeat(32)}\n${KEY}: ${SECRET}`, STOA_CHAT__SECRET: "c".repeat(32) });
+  Object.assign(node.env, { STOA_KEYS: `another: ${SECRET}-another\n${KEY}: ${SECRET}`, STOA_CHAT__SECRET: `${SECRET}-chat` });
   await node.killAndStartAgain();
   const { body: again } = await logInByCode(node, number, await codeFor(number), { user: "ignored" });
   assert.deepEqual([again.tokens.user, again.created], ["ada", undefined]);

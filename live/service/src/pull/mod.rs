@@ -110,8 +110,12 @@ impl Pulls {
         Ok(Self { scheduler: timed::start(log, &jobs), jobs, worker, per_node_max })
     }
 
-    pub(crate) fn set_keys(&self, secrets: &BTreeMap<String, String>) {
-        self.worker.keys.rotate(secrets);
+    pub(crate) fn set_keys(
+        &self,
+        secrets: &BTreeMap<String, String>,
+        earlier: &[(String, String)],
+    ) {
+        self.worker.keys.rotate(secrets, earlier);
         self.jobs.queue.runner().wake();
     }
 
@@ -156,9 +160,9 @@ impl Pulls {
         let policy =
             JobPolicy { prefer: Some(self.jobs.queue.log().node()), ..JobPolicy::default() };
         let is_orphan = |job: Job| {
-            let is_revoked = |spec| self.worker.keys.is_revoked(stream, &spec);
+            let is_retired = |spec| self.worker.keys.is_retired(stream, &spec);
             (job.lease().is_none() && self.worker.source_of(&job).is_none())
-                || job.spec::<PullJob>().is_some_and(is_revoked)
+                || job.spec::<PullJob>().is_some_and(is_retired)
         };
         if self.jobs.queue.job(stream).is_some_and(is_orphan) {
             // Its secret was rotated away.

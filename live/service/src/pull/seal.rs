@@ -14,8 +14,6 @@ use serde::{Deserialize, Serialize};
 
 /// Separates these keys from every other use of the secrets. Stored values depend on it.
 const SALT: &[u8] = b"stoa pull 1";
-/// Most revoked keys that are kept.
-const REVOKED_MAX: usize = 64;
 
 /// An encrypted text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,36 +24,34 @@ pub(super) struct Sealed {
     ciphertext: Vec<u8>,
 }
 
-/// One encryption key for each API key of this node. After them come those that a reload revoked,
-/// so that their pulls go on until the node restarts.
+/// One encryption key for each API key of this node. After them come those of the secrets that
+/// keys of the files have had, so that their pulls go on.
 pub(super) struct SealingKeys(Reloadable<Vec<SealingKey>>);
 
 #[derive(Clone)]
 struct SealingKey {
     api_key: String,
     bytes: [u8; 32],
-    is_revoked: bool,
+    is_retired: bool,
 }
 
 impl SealingKeys {
     pub(super) fn derive(secrets: &BTreeMap<String, String>) -> Self {
         let keys = Self(Reloadable::default());
-        keys.rotate(secrets);
+        keys.rotate(secrets, &[]);
         keys
     }
 
-    pub(super) fn rotate(&self, secrets: &BTreeMap<String, String>) {
-        let derive = |(api_key, secret): (&String, &String)| {
+    pub(super) fn rotate(&self, secrets: &BTreeMap<String, String>, earlier: &[(String, String)]) {
+        let derive = |api_key: &String, secret: &String, is_retired: bool| {
             let (mut key, salt) = ([0; 32], Salt::new(HKDF_SHA256, SALT));
             let secret = salt.extract(secret.as_bytes());
             secret.expand(&[api_key.as_bytes()], &AES_256_GCM).ok()?.fill(&mut key).ok()?;
-            Some(SealingKey { api_key: api_key.clone(), bytes: key, is_revoked: false })
+            Some(SealingKey { api_key: api_key.clone(), bytes: key, is_retired })
         };
-        let (before, current) = (self.0.get(), Vec::from_iter(secrets.iter().filter_map(derive)));
-        let revoked = before.iter().filter(|key| current.iter().all(|it| it.bytes != key.bytes));
-        let revoked =
-            revoked.take(REVOKED_MAX).map(|key| SealingKey { is_revoked: true, ..key.clone() });
-        self.0.set(current.iter().cloned().chain(revoked).collect());
+        let current = secrets.iter().filter_map(|(api_key, secret)| derive(api_key, secret, false));
+        let retired = earlier.iter().filter_map(|(api_key, secret)| derive(api_key, secret, true));
+        self.0.set(current.chain(retired).collect());
     }
 
     /// `None`: this node lacks the API key.
@@ -73,9 +69,9 @@ impl SealingKeys {
         self.decrypt(stream, sealed).map(|(text, _)| text)
     }
 
-    /// Whether only a revoked key opens it.
-    pub(super) fn is_revoked(&self, stream: &str, sealed: &Sealed) -> bool {
-        self.decrypt(stream, sealed).is_some_and(|(_, is_revoked)| is_revoked)
+    /// Whether only a retired secret opens it.
+    pub(super) fn is_retired(&self, stream: &str, sealed: &Sealed) -> bool {
+        self.decrypt(stream, sealed).is_some_and(|(_, is_retired)| is_retired)
     }
 
     fn decrypt(&self, stream: &str, sealed: &Sealed) -> Option<(String, bool)> {
@@ -87,7 +83,7 @@ impl SealingKeys {
         })
     }
 
-    /// The first result with a key of that name, and whether the key is revoked.
+    /// The first result with a key of that name, and whether the key is retired.
     fn try_each<T>(
         &self,
         api_key: &str,
@@ -96,7 +92,7 @@ impl SealingKeys {
         let keys = self.0.get();
         let mut named = keys.iter().filter(|key| key.api_key == api_key);
         named.find_map(|key| {
-            Some((work(RandomizedNonceKey::new(&AES_256_GCM, &key.bytes).ok()?)?, key.is_revoked))
+            Some((work(RandomizedNonceKey::new(&AES_256_GCM, &key.bytes).ok()?)?, key.is_retired))
         })
     }
 }

@@ -123,7 +123,7 @@ fn at_level_5_a_key_that_leaves_its_section_stays_confined_until_the_application
 
         forget().ok().await;
         pass(SECOND).await;
-        assert_eq!(accounts(&backend).await, json!(["ada", "shop--bob"]));
+        assert_eq!(backend.get("/v1/accounts").await.status, 401, "its key is not declared");
         ada.get("/v1/friends/shop--bob").ok().await;
         assert_eq!(forget().refused().await, (404, 1013));
     });

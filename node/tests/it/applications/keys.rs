@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use super::{NAME_NOT_OWNED, SHOP, signer, two_applications};
 use crate::{
     chat::support::{assert_says, column},
+    findings::finding,
     harness::{
         API_KEY, API_SECRET, Answer, Client, DAY, Node, SECOND, StandIn, now_ms, pass, secret_of,
         simulate, skip, until,
@@ -65,7 +66,10 @@ async fn warnings(operator: &Client) -> String {
 
 /// A configuration whose only key is not the usual one, and an operator with that key.
 pub(super) fn with_other_key(node: &Node) -> (Value, Client) {
-    let config = json!({ "keys": { API_KEY: null, "key-of-heir": secret_of("key-of-heir") } });
+    let config = json!({
+        "keys": { API_KEY: null, "key-of-heir": secret_of("key-of-heir") },
+        "key_grants": { "key-of-heir": ["all"] },
+    });
     let claims =
         json!({ "iss": "key-of-heir", "nodeAdmin": true, "video": { "roomRecord": true } });
     (config, node.anonymous().with_claims(claims))
@@ -250,29 +254,68 @@ fn a_node_with_a_mistyped_key_cannot_discard_the_keys_that_the_others_can_open()
 }
 
 #[test]
-fn a_key_with_all_rights_beside_applications_is_a_finding_until_it_is_declared() {
+fn a_key_beside_applications_has_no_rights_until_it_is_declared() {
     simulate(async |world| {
         let mut config = two_applications();
         let node = world.node(config.clone()).await;
-        assert!(!warnings(&node.operator()).await.contains("all rights"));
-
-        let mut forgetful = config.clone();
-        forgetful["keys"]["shop-2"] = secret_of("key-of-shop-2").into();
-        node.write_config(forgetful);
+        let acme = Key(json!({ "name": "acme", "secret": secret_of("key-of-acme") }));
+        config["keys"]["acme"] = acme.0["secret"].clone();
+        node.write_config(config.clone());
         let refusal = node.operator().post("/v1/config/reload", Value::Null).await;
-        assert_says(&refusal.json["detail"], "keys.shop-2: it would have all rights");
+        assert_says(&refusal.json["detail"], "keys.acme: beside applications it must be declared");
 
-        config["keys"]["shopping"] = secret_of("key-of-shopping").into();
+        // The cluster remembers which of the two undeclared keys is the operator's.
+        node.restart().await;
+        pass(5 * SECOND).await;
+        assert_eq!(acme.status_at(&node).await, 401);
+        let found = finding(&node, "keyUndeclared").await.unwrap();
+        assert_eq!(found["severity"], "critical");
+        assert_says(&found["text"], "The API key acme has no rights");
+
+        // Being the only key that is left declares nothing.
+        let mut alone = config.clone();
+        alone["keys"][API_KEY] = Value::Null;
+        node.write_config(alone);
+        let refusal = node.operator().post("/v1/config/reload", Value::Null).await;
+        assert_says(&refusal.json["detail"], "keys.acme: beside applications it must be declared");
+
+        config["key_grants"] = json!({ "acme": ["all"] });
+        config["keys"]["ops"] = secret_of("key-of-ops").into();
+        config["key_grants"]["ops"] = json!(["all"]);
         config["applications"]["blog"]["limits"] = json!({ "streams": 2 });
-        let reload = node.reload(config.clone()).await;
-        assert_says(&reload["warnings"].to_string().into(), "The API key shopping has all rights");
-        let entries = node.operator().get("/v1/audit-log?text=shopping").ok().await;
-        let targets = column(&entries["entries"], "target");
-        assert_eq!(targets, json!(["applications.blog.limits.streams=2, keys.shopping added"]));
-
-        config["key_grants"] = json!({ "shopping": ["all"], API_KEY: ["all"] });
         node.reload(config).await;
-        assert!(!warnings(&node.operator()).await.contains("all rights"));
+        pass(5 * SECOND).await;
+        assert_eq!(acme.status_at(&node).await, 200);
+        assert_eq!(finding(&node, "keyUndeclared").await, None);
+        let entries = node.operator().get("/v1/audit-log?text=keys.ops").ok().await;
+        let targets = column(&entries["entries"], "target");
+        let changes = "applications.blog.limits.streams=2, key_grants.acme added, \
+                       key_grants.ops added, keys.ops added";
+        assert_eq!(targets, json!([changes]));
+    });
+}
+
+#[test]
+fn a_new_node_does_not_start_with_an_undeclared_key_beside_applications() {
+    simulate(async |world| {
+        let mut config = two_applications();
+        config["keys"]["acme"] = secret_of("key-of-acme").into();
+        let error = world.failed_start(config).await;
+        assert!(error.contains("The API key acme has no rights"), "{error}");
+    });
+}
+
+#[test]
+fn the_first_application_waits_until_the_keys_of_the_files_are_declared() {
+    simulate(async |world| {
+        let mut config = json!({ "keys": { "acme": secret_of("key-of-acme") } });
+        let node = world.node(config.clone()).await;
+        let refusal = node.operator().post("/v1/applications", json!({ "name": "shop" })).await;
+        assert_says(&refusal.json["detail"], "The API key acme has no rights");
+
+        config["key_grants"] = json!({ "acme": ["roomJoin"] });
+        node.reload(config).await;
+        Key::of_new_application(&node, json!({ "name": "shop" })).await;
     });
 }
 

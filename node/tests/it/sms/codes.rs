@@ -167,6 +167,25 @@ fn codes_need_a_carrier_and_the_secret() {
 }
 
 #[test]
+fn an_account_keeps_its_number_when_the_secret_is_changed() {
+    simulate(async |world| {
+        let (node, carrier) = node_with_carrier(world, json!({})).await;
+        sign_up(&node, &carrier, NUMBER, "ada").await;
+        pass(RESEND_AFTER).await;
+
+        let secret = "another secret of more than thirty-two characters";
+        node.write_config(config(&[&carrier], json!({ "secret": secret })));
+        node.restart().await;
+        let code = receive_code(&node, &carrier, NUMBER).await;
+        let login = enter_code(&node, NUMBER, json!({ "code": code })).ok().await;
+        assert_eq!(login["tokens"]["user"], "ada");
+
+        let warnings = node.operator().get("/v1/nodes").ok().await["warnings"].to_string();
+        assert!(warnings.contains("sms.secret has changed"), "{warnings}");
+    });
+}
+
+#[test]
 fn a_login_page_learns_of_open_sign_up_without_a_carrier() {
     simulate(async |world| {
         let node = world.node(json!({ "chat": { "sign_up": true } })).await;

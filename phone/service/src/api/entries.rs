@@ -54,7 +54,7 @@ impl Phone {
     pub(crate) fn describe<T: Described>(&self, entry: &SipEntry) -> (T, bool) {
         let mut message = T::decode(&*entry.description).unwrap_or_default();
         let opened =
-            self.secret.open(SEALED_FOR, &entry.sealed).and_then(|it| String::from_utf8(it).ok());
+            self.unseal(SEALED_FOR, &entry.sealed).and_then(|it| String::from_utf8(it).ok());
         let is_readable = opened.is_some() || entry.sealed.is_empty();
         if let Some(secret) = message.fields().secret {
             *secret = opened.unwrap_or_default();

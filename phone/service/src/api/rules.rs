@@ -112,7 +112,7 @@ fn check_room_owner(info: &pb::SipDispatchRuleInfo) -> Result<(), Error> {
 impl Phone {
     /// `None` for no PIN.
     pub(crate) fn pin_digest(&self, pin: &str) -> Option<PinDigest> {
-        (!pin.is_empty()).then(|| self.secret.mac("sip pin", &[pin.as_bytes()]))
+        (!pin.is_empty()).then(|| self.lookup_digest("sip pin", pin))
     }
 }
 

@@ -98,6 +98,13 @@ pub(super) fn check_secret(rows: &dyn View, secret: Digest) -> Result<(), NodeEr
     Err(NodeError::new(ErrorCode::SmsNotConfigured, message))
 }
 
+/// The fingerprint of the secret that the numbers of accounts are stored under, if there are any.
+#[must_use]
+pub fn stored_secret(rows: &dyn View) -> Option<Digest> {
+    let totals = rows::totals(rows);
+    (totals.phones > 0).then_some(totals.secret)
+}
+
 pub(super) fn bind(tx: &mut Transaction<'_>, binding: Binding) -> Result<(), NodeError> {
     let Binding { user, phone, authority } = binding;
     check_secret(tx, phone.secret)?;

@@ -421,6 +421,9 @@ fn config(model: &Model, lines: &BTreeMap<KeyId, Value>) -> Value {
     let name = |key: &KeyId| string(&model.keys[*key].key.0["name"]);
     for key in &model.filed {
         config["keys"][name(key)] = lines[key].clone();
+        if model.keys[*key].owner != BLOG {
+            config["key_grants"][name(key)] = json!(["all"]);
+        }
     }
     let of_blog = model.filed.iter().filter(|key| model.keys[**key].owner == BLOG);
     config["applications"][name_of(BLOG)] = json!({ "keys": Vec::from_iter(of_blog.map(name)) });
