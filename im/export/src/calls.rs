@@ -1,4 +1,5 @@
-//! `calls.jsonl`: the person's sessions in the history of calls, whose identity is the user's id.
+//! `calls.jsonl`: the person's sessions in the history of calls, first those whose identity is the
+//! user's id, and then those under the user's verified name.
 
 use proto::{error::NodeError, id::Identity, im::UserId, store::View};
 use serde_json::{Value, json};
@@ -19,7 +20,13 @@ struct Cursor {
 
 pub(crate) async fn write(pages: &mut Pages) -> Result<(), NodeError> {
     pages.archive.start("calls.jsonl", None).await?;
-    pages.append_all(page).await
+    pages.append_all(page).await?;
+    pages.append_all(verified_page).await
+}
+
+fn verified_page(rows: &dyn View, user: &UserId, from: Option<Vec<u8>>) -> Page<Vec<u8>> {
+    let (sessions, next) = call_history::verified_sessions(rows, user, &from.unwrap_or_default());
+    Page { lines: sessions.iter().map(|(call, session)| line(call, session)).collect(), next }
 }
 
 fn page(rows: &dyn View, user: &UserId, cursor: Option<Cursor>) -> Page<Cursor> {

@@ -8,13 +8,15 @@ use std::{
 };
 
 use futures_util::future::join_all;
+use proto::level::Level;
 use serde_json::{Value, json};
+use state_calls::admissions::verified_identity;
 use zip::ZipArchive;
 
 use super::{describe, download, start, upload};
 use crate::harness::{
-    ChatSocket, Client, HOUR, MINUTE, Node, SECOND, SignalSocket, new_cmid, now_ms, pass, simulate,
-    skip, text, until, within,
+    ChatSocket, Client, HOUR, MINUTE, Node, SECOND, SignalSocket, join_token, new_cmid, now_ms,
+    pass, simulate, skip, text, until, within,
 };
 
 const EXPORT: &str = "/v1/accounts/ada/export";
@@ -166,6 +168,24 @@ fn an_export_has_all_that_its_person_did_and_nobody_elses_words() {
         for (name, content) in entries.0.iter().chain(&own.0) {
             assert!(!content.contains(FOREIGN) && !content.contains("recalled"), "{name}");
         }
+    });
+}
+
+#[test]
+fn an_export_has_the_calls_under_its_persons_verified_name() {
+    simulate(async |world| {
+        let node = start(world).await;
+        node.enroll(["ada", "bob"]).await;
+        for (user, room, role) in
+            [("ada", "maths", "guest"), ("bob", "sports", "guest"), ("ada", "music", "host")]
+        {
+            let identity = verified_identity(role, &room.into(), user, Level::MAX);
+            let visit = SignalSocket::join(&node, &join_token(room, identity.as_str())).await;
+            visit.leave("CLIENT_INITIATED").await;
+        }
+
+        let entries = Entries::of(&node, &export(&node.backend()).await).await;
+        assert_eq!(entries.table("calls.jsonl", &["/room"]), json!([["maths"], ["music"]]));
     });
 }
 

@@ -13,7 +13,7 @@ use super::{
 use crate::admissions::is_verified_as;
 
 /// What verified identities begin with. They differ from room to room, so all of them are tried.
-const VERIFIED_PREFIXES: [&[u8]; 2] = [b"guest-.", b"host-."];
+pub(super) const VERIFIED_PREFIXES: [&[u8]; 2] = [b"guest-.", b"host-."];
 
 /// Removes some of their sessions that have ended, and returns the key of the next.
 pub(super) fn erase(

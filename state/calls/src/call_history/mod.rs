@@ -44,7 +44,10 @@ pub use self::{
         Call, CallHistoryCommand, Departure, Evicted, NodeFate, Report, Session, SessionReport,
         Settings, Stay,
     },
-    queries::{CallFilter, Page, call, call_with_prefix, calls, session, sessions, settings},
+    queries::{
+        CallFilter, Page, call, call_with_prefix, calls, session, sessions, settings,
+        verified_sessions,
+    },
     samples::{SAMPLES_MAX, Sample},
 };
 

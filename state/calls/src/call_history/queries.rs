@@ -4,6 +4,7 @@ use alloc::{format, string::String, vec::Vec};
 
 use proto::{
     id::{ApplicationName, Identity, RoomName},
+    im::UserId,
     store::View,
 };
 use state_folding::{has_terms, terms_of};
@@ -11,8 +12,10 @@ use state_machine::{key, owned_room_table};
 
 use super::{
     Call, Sample, Session, Settings,
+    erasure::VERIFIED_PREFIXES,
     rows::{self, CALL_IDS, CALLS, CALLS_BY_ROOM, SESSIONS, SESSIONS_BY_IDENTITY},
 };
+use crate::admissions::is_verified_as;
 
 /// Calls that one page looks at. It may so be short, or empty, and still have a successor.
 const VISITS_MAX: usize = 2_000;
@@ -149,6 +152,35 @@ pub fn sessions(
     found.truncate(limit);
     let next = found.last().filter(|_| has_more).map(|last| last.key.number.into());
     Page { items: found.into_iter().map(|session| with_series(view, session)).collect(), next }
+}
+
+/// Some of the sessions that an account has had under its verified name, each with its call, and
+/// the `from` of the next page. The first page has an empty `from`, and any page may be empty.
+///
+/// A verified identity differs from meeting to meeting and no row says whose it is, so all are
+/// tried.
+#[must_use]
+pub fn verified_sessions(
+    view: &dyn View,
+    user: &UserId,
+    from: &[u8],
+) -> (Vec<(Call, Session)>, Option<Vec<u8>>) {
+    let mut found = Vec::new();
+    let mut visits = 0;
+    for prefix in VERIFIED_PREFIXES {
+        for position in SESSIONS_BY_IDENTITY.page(view, prefix, from, VISITS_MAX + 1) {
+            let Some(session) = rows::session(view, position) else { continue };
+            if visits == VISITS_MAX {
+                return (found, Some(rows::text_key(session.identity.as_str(), &position.bytes())));
+            }
+            visits += 1;
+
+            let call = rows::call(view, position.call);
+            let own = call.filter(|call| is_verified_as(&session.identity, &call.room, user));
+            found.extend(own.map(|call| (call, session)));
+        }
+    }
+    (found, None)
 }
 
 /// The session of a participant's sid, with its series.
