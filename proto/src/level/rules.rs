@@ -253,6 +253,7 @@ rules! {
 
     // calls
     7 Calls EgressEndsWithMeeting "Every egress ends when its room closes. An empty room stays open a minute longer for a broadcast, or after a node's failure.";
+    7 Calls RepeatedForwarding "Automatic egress records each forwarding of a participant to a room, and not only the first.";
 
     // chat
     7 Chat HistoryFromJoinedAt "Without an open history, an imported member sees the messages from their `joinedAt` on.";

@@ -38,7 +38,7 @@
 //! caused it. It is reported as ended with `NotStarted`, and not kept. No timer tries again, but a
 //! participant's next track does try their egress again.
 
-use alloc::{boxed::Box, format, vec, vec::Vec};
+use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
 
 use proto::{
     egress::{
@@ -182,6 +182,9 @@ fn start_for_track(
         return;
     };
     let owner_sid = owner.sid.clone();
+    // A forwarded participant has the same sids at each forwarding, but not the same time of join.
+    let is_forwarded = tx.level.has(Rule::RepeatedForwarding) && owner.kind.is_forwarded();
+    let forwarding = if is_forwarded { format!("F{}", owner.joined_at.0) } else { String::new() };
     let person = Selection::Participant { identity: owner.identity.clone(), screen_share: false };
 
     // A participant who has rejoined without leaving first has a new sid, but the egress of the old
@@ -201,14 +204,14 @@ fn start_for_track(
         auto.track.as_ref().map(|template| fill(template, Selection::Track(track.clone())));
 
     if !is_recorded && let Some(spec) = owner_spec {
-        start(tx, prefix, auto, owner_sid.as_str(), spec);
+        start(tx, prefix, auto, &format!("{owner_sid}{forwarding}"), spec);
     }
     if let Some(spec) = track_spec {
         // A move between rooms keeps a track's sid, which the egress of an earlier visit may still
         // have in its id. The owner's sid is new at each visit.
         let is_moved_in = moved_participants::contains(tx, &owner_sid);
         let visit = if is_moved_in { owner_sid.as_str() } else { "" };
-        start(tx, prefix, auto, &format!("{track}{visit}"), spec);
+        start(tx, prefix, auto, &format!("{track}{visit}{forwarding}"), spec);
     }
 }
 

@@ -11,7 +11,7 @@ use proto::{
     level::Level,
     media::{MediaKind, Source},
     room::{
-        Participant, Publication,
+        LeaveReason, Participant, Publication, RoomSettings,
         command::{ParticipantAction, RoomAction},
     },
     time::LogTime,
@@ -197,4 +197,35 @@ fn only_a_room_that_was_automated_below_level_6_expects_files_without_claims() {
         let egress = replica.machine.state().egresses.egresses().next().unwrap();
         assert_eq!(egress.spec.exports.paths().next().unwrap(), expected);
     }
+}
+
+#[test]
+fn each_forwarding_of_a_participant_is_recorded_to_a_file_of_its_own() {
+    let mut replica = school();
+    apply(&mut replica, Level::MAX, "EG", automate(None, Some(file("{publisher_identity}.mp4"))));
+    let of_ada = |action| RoomAction::Participant { identity: "ada".into(), sid: None, action };
+    replica.open("studio");
+    let participant = Box::new(Participant::new("PA_1".into(), "ada".into()));
+    let join = RoomAction::Join { room_sid: "RM_1".into(), create: None, participant };
+    replica.room("studio", join).unwrap();
+    let microphone = Publication::new("TR_1".into(), MediaKind::Audio, Source::Microphone);
+    replica.room("studio", of_ada(ParticipantAction::publish(microphone))).unwrap();
+
+    let mut paths = Vec::new();
+    for second in 1..=2 {
+        replica.at = LogTime(second * 1_000);
+        let forward = RoomAction::Forward {
+            source: "studio".into(),
+            identity: "ada".into(),
+            room_sid: "RM_1".into(),
+            settings: RoomSettings::default(),
+        };
+        replica.room("hall", forward).unwrap();
+        let running = replica.machine.state().egresses.egresses().filter(|egress| egress.runs());
+        paths.extend(running.flat_map(|egress| egress.spec.exports.paths()).cloned());
+        let leave = ParticipantAction::Leave { reason: LeaveReason::Removed };
+        replica.room("hall", of_ada(leave)).unwrap();
+    }
+    assert_eq!(paths.len(), 2);
+    assert_ne!(paths[0], paths[1]);
 }
