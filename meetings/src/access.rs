@@ -5,11 +5,12 @@ use std::{sync::atomic::Ordering, time::Duration};
 
 use futures_util::future::BoxFuture;
 use live_origin::registry::OwnedStreamTerms;
+use media_api::MediaContext;
 use media_model::asset::{Asset, AssetSource};
 use media_playback::{AssetShare, AssetShares};
 use platform_auth::stream_keys;
 use platform_http::Error;
-use platform_log::{LogClient, Update};
+use platform_log::Update;
 use proto::{error::NodeError, id::StreamName, store::View};
 use state_calls::owned_rooms::{
     self, OwnedRoomEvent, OwnedRooms, OwnedStream, RecordingLink, SecretLink,
@@ -18,23 +19,23 @@ use state_machine::api_keys::ApiKeys;
 use state_streams::stream_bans::{self, Target};
 use tokio::time::sleep;
 
-use crate::Meetings;
+use crate::{Meetings, host_shares};
 
 /// The pause after the rows could not be read.
 const RETRY_AFTER: Duration = Duration::from_millis(250);
 
-/// The links that open the assets of recordings.
-pub(crate) struct RecordingShares(pub(crate) LogClient);
+/// The links, and the hosts' keys, that open the assets of recordings.
+pub(crate) struct RecordingShares(pub(crate) MediaContext);
 
 impl AssetShares for RecordingShares {
     fn of<'a>(&'a self, asset: &'a Asset) -> BoxFuture<'a, Result<Vec<AssetShare>, Error>> {
         let is_of_call = asset.source == AssetSource::Call;
         let recording = if is_of_call { asset.context.clone() } else { asset.id.clone() };
         let stream = asset.stream.clone().unwrap_or_default();
-        let policy = self.0.state().owned_rooms.policy();
-        let now = self.0.now();
+        let policy = self.0.log.state().owned_rooms.policy();
+        let now = self.0.log.now();
 
-        let shares = self.0.read(move |rows| {
+        let links = self.0.log.read(move |rows| {
             if is_withheld(rows, &stream) {
                 return Vec::new();
             }
@@ -44,7 +45,11 @@ impl AssetShares for RecordingShares {
             let of_recording = of_recording.as_ref().map(share_of_recording);
             of_recording.into_iter().chain(of_stream.as_ref().map(share_of_stream)).collect()
         });
-        Box::pin(async { Ok(shares.await?) })
+        Box::pin(async { Ok(links.await?) })
+    }
+
+    fn of_hosts<'a>(&'a self, asset: &'a Asset) -> BoxFuture<'a, Result<Vec<AssetShare>, Error>> {
+        Box::pin(async move { Ok(host_shares::of_asset(&self.0, asset).await?) })
     }
 }
 

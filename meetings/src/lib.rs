@@ -6,11 +6,13 @@
 //! `streams` an account's routes, and `stream_recordings`; `owned_recordings` all of an account,
 //! with their links; `transfer` a change of owner; `viewing` what links to streams and recordings
 //! give, and `access` what holds of that; `upkeep` the leader's task; `roster` the import of a
-//! school's list; `short_link` the limits on guessing a code.
+//! school's list; `short_link` the limits on guessing a code; `host_shares` the keys of hosts'
+//! URLs.
 
 mod access;
 mod calendar;
 mod entry;
+mod host_shares;
 mod owned_recordings;
 mod owners;
 mod recordings;
@@ -101,7 +103,7 @@ impl Meetings {
     /// Makes it. [`Self::run_upkeep`] must run beside its routes.
     #[must_use]
     pub fn new(parts: MeetingParts) -> Self {
-        parts.playback.set_shares(Box::new(access::RecordingShares(parts.context.log.clone())));
+        parts.playback.set_shares(Box::new(access::RecordingShares(parts.context.clone())));
         Self {
             parts: Arc::new(parts),
             guesses: Arc::default(),

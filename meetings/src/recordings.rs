@@ -24,13 +24,13 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use state_calls::owned_rooms::{self, HostedRecording, OwnedRoomAction, RECORDING_ARRIVES_WITHIN};
 
-use crate::{Meetings, owned_recordings::Recorded, rooms::OWNER};
+use crate::{Meetings, host_shares, owned_recordings::Recorded, rooms::OWNER};
 
 /// The recordings on one page: as many streams as one search of the library takes.
 pub(crate) const PAGE_RECORDINGS: usize = 20;
 /// The assets that one search of the library returns.
 const SEARCHED_ASSETS_MAX: usize = 200;
-/// How long URLs last beyond the recording's duration, in seconds. They cannot be taken back.
+/// How long URLs last beyond the recording's duration, in seconds.
 const SIGNED_FOR_S: u64 = 10 * 60;
 
 const HOST: Right<ApiCaller> = ApiCaller::ROOM_HOST.and_in_handler("to be in its meeting");
@@ -226,8 +226,19 @@ async fn play(
     PathParameters((room, id)): PathParameters<(RoomName, EgressId)>,
     request: ApiRequest<ApiCaller>,
 ) -> Result<Json<RoomRecordingUrls>, Error> {
-    let recordings = of_host(&meetings, &request.caller, &room).await?;
-    own_urls(&meetings, Recorded::InRoom(room, with_id(recordings, &id)?)).await
+    let recording = with_id(of_host(&meetings, &request.caller, &room).await?, &id)?;
+    let host = request.caller.identity.as_ref().ok_or(Error::IdentityMissing)?;
+    let share = host_shares::of_host(&meetings.context, &meetings.log().state(), &room, host);
+    let share = share.ok_or_else(|| {
+        NodeError::new(ErrorCode::NotPermitted, "join the call with a host's token first")
+    })?;
+
+    let mut parts = Vec::new();
+    for record in meetings.ready_assets(Recorded::InRoom(room, recording)).await? {
+        let seconds = SIGNED_FOR_S + duration_s(&record.asset);
+        parts.push(meetings.playback.shared_urls(&record, &share, seconds)?.into());
+    }
+    Ok(Json(RoomRecordingUrls { parts }))
 }
 
 /// An owner whose room is suspended still has what was recorded in it.
@@ -246,7 +257,7 @@ async fn of_host(
     host: &Caller,
     room: &RoomName,
 ) -> Result<Vec<HostedRecording>, Error> {
-    host.refuse_co_host("get recordings, whose URLs would outlast the role")?;
+    host.refuse_co_host("get recordings")?;
     let identity = host.identity.clone().ok_or(Error::IdentityMissing)?;
     let state = meetings.log().state();
     let meeting = state.meeting(room);
@@ -326,7 +337,7 @@ fn with_id(recordings: Vec<HostedRecording>, id: &EgressId) -> Result<HostedReco
     recordings.into_iter().find(|recording| recording.egress == *id).ok_or(Error::NotFound)
 }
 
-/// The URLs for an owner or a host.
+/// The URLs for an owner.
 pub(crate) async fn own_urls(
     meetings: &Meetings,
     recorded: Recorded,

@@ -16,6 +16,7 @@ import { openForm } from "../harness/console-forms.mjs";
 import { Person } from "../harness/messages-page.mjs";
 import { KEY, ROOT, SECRET } from "../harness/node.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
+import { joinToken } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
 let provider;
@@ -128,6 +129,13 @@ scenario(
     await ada.press("Play or download");
     await ada.reads("Download", "dialog[open]");
     await inspect(ada, "recordings-in-call");
+    const host = await ada.page.evaluate(() => window.stoa.room.localParticipant.identity);
+    const headers = { authorization: `Bearer ${await joinToken(room, host, { roomAdmin: true })}` };
+    const [{ egressId }] = await egress.listEgress({ roomName: room });
+    const urls = await fetch(`${node.http}/v1/rooms/${room}/recordings/${egressId}/play`, { headers });
+    const hostsUrl = new URL((await urls.json()).parts[0].file, node.http);
+    const statusOfHostsUrl = async () => (await fetch(hostsUrl, { method: "HEAD" })).status;
+    assert.equal(await statusOfHostsUrl(), 200);
     assert.ok(!(await bob.text()).includes("The recording is ready."));
 
     // The meeting ends. The start page has the room and its recording.
@@ -137,6 +145,7 @@ scenario(
     await ada.reads("The whiteboard stays", "dialog[open]");
     await ada.press("End for all", "dialog[open]");
     for (const { page } of [ada, bob]) await page.waitForSelector(".bar", { hidden: true });
+    assert.equal(await statusOfHostsUrl(), 403, "a host's URL works only while they are in the call");
     await ada.page.goto(`${node.http}/`);
     await ada.reads(title);
     await inspect(ada, "start");

@@ -27,6 +27,10 @@ pub struct AssetShare {
 pub trait AssetShares: Send + Sync {
     /// The links that open an asset just now.
     fn of<'a>(&'a self, asset: &'a Asset) -> BoxFuture<'a, Result<Vec<AssetShare>, Error>>;
+
+    /// The keys of the hosts who may play an asset just now. They take longer to find, so they are
+    /// asked for only if no link fits.
+    fn of_hosts<'a>(&'a self, asset: &'a Asset) -> BoxFuture<'a, Result<Vec<AssetShare>, Error>>;
 }
 
 impl Playback {
@@ -63,7 +67,12 @@ impl Playback {
 
         // A wrong signature does not learn whether the asset exists.
         let Ok(record) = self.library.record(visit.asset).await else { return Err(refusal) };
-        let shares = shares.of(&record.asset).await?;
-        shares.iter().find_map(|share| gate.of_share(share).admit(visit, now_s).ok()).ok_or(refusal)
+        let admit_by = |shares: &[AssetShare]| {
+            shares.iter().find_map(|share| gate.of_share(share).admit(visit, now_s).ok())
+        };
+        if let Some(pass) = admit_by(&shares.of(&record.asset).await?) {
+            return Ok(pass);
+        }
+        admit_by(&shares.of_hosts(&record.asset).await?).ok_or(refusal)
     }
 }

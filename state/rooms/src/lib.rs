@@ -224,6 +224,11 @@ impl Rooms {
         self.rooms.keys()
     }
 
+    /// The names of the rooms that have been open since a time or longer.
+    pub fn open_since(&self, at: LogTime) -> impl Iterator<Item = &RoomName> {
+        self.rooms.values().filter(move |room| room.created_at <= at).map(|room| &room.name)
+    }
+
     /// How many rooms are open.
     #[must_use]
     pub fn count(&self) -> usize {
