@@ -14,6 +14,7 @@ import { IngressClient, IngressInput, RoomServiceClient } from "livekit-server-s
 import { KEY, OPEN_STREAMS, SECRET, StoaNode } from "../../harness/node.mjs";
 import { PythonParticipant } from "../../harness/puppet.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
+import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 
 const shared = stage({ node: { env: { ...OPEN_STREAMS, STOA_LIVE__PULL_PRIVATE_NETWORKS: "true" } } });
@@ -118,6 +119,17 @@ async function play(room, later, name, { seconds = 2, query = "", more = [] }) {
   await until("the show to leave", async () => (await rooms().listParticipants(room)).length === 0);
   return show.asked;
 }
+
+scenario("audio that an ingress leaves out is a fault of its stream", shared, async ({ room, later }) => {
+  const show = later(await serveShow(room, "show.flv", 20, ["-c:a", "adpcm_swf", "-ar", "22050"]));
+  const { ingressId } = await create(shared.node, room, `${show.url}/show.flv`);
+  const headers = { authorization: `Bearer ${await token({ roomRecord: true }, { identity: "backend" })}` };
+  await until("the fault", async () => {
+    const { lives } = await (await fetch(`${shared.node.http}/v1/streams`, { headers })).json();
+    return /audio codec 0x1 is not supported/.test(lives.find(({ stream }) => stream === ingressId).faults);
+  });
+  await client(shared.node).deleteIngress(ingressId);
+});
 
 scenario("a playlist is played once, from its first segment to its last", shared, async ({ room, later }) => {
   const asked = await play(room, later, "show.m3u8", { seconds: 6 });

@@ -67,13 +67,16 @@ impl UrlWorker {
 
         let mut demuxed = reader.next_demuxed().await?;
         let publisher = publisher.insert(self.pulls.acquire(&stream.into()).await?);
-        loop {
-            if !publisher.ingest(demuxed) {
-                return Err(PullError::TakenOver);
-            }
+        let mut left_out = None;
+        while publisher.ingest(demuxed) {
             publisher.wait_for_transcoder().await;
             demuxed = reader.next_demuxed().await?;
+            if reader.left_out() != left_out {
+                left_out = reader.left_out();
+                publisher.set_fault(left_out.clone());
+            }
         }
+        Err(PullError::TakenOver)
     }
 }
 
