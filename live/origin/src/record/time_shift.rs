@@ -277,12 +277,12 @@ impl Recordings {
         let start = start.strip_suffix(".mp4").filter(|start| is_time(start));
         let start = start.ok_or(io::ErrorKind::NotFound)?;
 
-        let mut parts = Parts::from([(start.to_owned(), self.locate(&open.stream, start).await?)]);
+        let mut parts = Parts::from([(start.to_owned(), self.find_part(&open.stream, start).await?)]);
         self.keep_open(open, &mut parts).await?;
         Ok(parts.remove(start).ok_or(io::ErrorKind::NotFound)?)
     }
 
-    async fn locate(&self, stream: &str, start: &str) -> io::Result<Location> {
+    async fn find_part(&self, stream: &str, start: &str) -> io::Result<Location> {
         if let Some(here) = self.parts_here(stream).await?.remove(start) {
             return Ok(here);
         }
