@@ -71,6 +71,8 @@ scenario(
     await lead.bringToFront();
     await lead.select("tr[data-key=night] select", "viewer");
     await press(lead, "Save");
+    await reads(lead, "All that night has handed out or started ends for good", "dialog[open]");
+    await press(lead, "Save", "dialog[open]");
     await night.bringToFront();
     await reads(night, "Your session has ended.");
 

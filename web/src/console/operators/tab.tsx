@@ -82,19 +82,17 @@ export function OperatorsTab({ api, showProblem }: TabProps): JSX.Element {
           showProblem={showProblem}
         />
       )}
-      <Action
-        text={t(disabled ? "enable" : "disable")}
-        about={name}
-        work={() => change(name, { disabled: !disabled })}
-        showProblem={showProblem}
-      />
-      <Action
-        text={t("remove")}
-        about={name}
-        question={t("removeSure")}
-        work={() => remove(name)}
-        showProblem={showProblem}
-      />
+      {disabled ? (
+        <Action
+          text={t("enable")}
+          about={name}
+          work={() => change(name, { disabled: false })}
+          showProblem={showProblem}
+        />
+      ) : (
+        <LossOfRights action={t("disable")} name={name} work={() => change(name, { disabled: true })} />
+      )}
+      <LossOfRights action={t("remove")} name={name} work={() => remove(name)} />
     </>
   );
   const columns: Column<Operator>[] = [
@@ -166,6 +164,15 @@ export function OperatorsTab({ api, showProblem }: TabProps): JSX.Element {
   );
 }
 
+/** A button that takes rights from an operator, after a dialog has said what ends with them. */
+function LossOfRights({ action, name, work }: { action: string; name: string; work: () => unknown }): JSX.Element {
+  return (
+    <FormDialog action={action} about={name} look="danger" work={work}>
+      <p>{t("lossWarning", { name })}</p>
+    </FormDialog>
+  );
+}
+
 /** A role is saved by a press of its own: arrow keys change a list at each step. */
 function RoleCell({
   operator,
@@ -178,6 +185,7 @@ function RoleCell({
 }): JSX.Element {
   const [chosen, setChosen] = useState<string>(operator.role);
   if (operator.signIn === "oidc") return <>{t(operator.role)}</>;
+  const rise = ROLES.findIndex((role) => role === chosen) - ROLES.indexOf(operator.role);
 
   return (
     <div class="role-choice">
@@ -188,7 +196,8 @@ function RoleCell({
       >
         {roleOptions()}
       </select>
-      {chosen !== operator.role && <Action text={t("save")} work={() => save(chosen)} showProblem={showProblem} />}
+      {rise < 0 && <LossOfRights action={t("save")} name={operator.name} work={() => save(chosen)} />}
+      {rise > 0 && <Action text={t("save")} work={() => save(chosen)} showProblem={showProblem} />}
     </div>
   );
 }

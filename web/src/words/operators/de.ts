@@ -36,7 +36,8 @@ export const words: Translation<typeof en> = {
   disable: "Deaktivieren",
   enable: "Aktivieren",
   remove: "Entfernen",
-  removeSure: "Wirklich entfernen?",
+  lossWarning:
+    "Alles, was {name} ausgegeben oder gestartet hat, endet endgültig: Links zu Videos, Streams und Besprechungen, Stream-Schlüssel, Anmeldungen von Benutzern sowie laufende Übertragungen und Aufnahmen. Auch wenn Sie die Rechte zurückgeben, kommt nichts davon wieder.",
   staying: "Die API-Schlüssel dieser Person und später hinzugefügte Admins behalten ihre Rechte: {names}",
   changesEndSessions:
     "Jede Änderung beendet die Sitzungen des Betreibers sofort. Wer vom Identitätsanbieter kommt, kann sich nach dem Entfernen wieder anmelden: Deaktivieren Sie das Konto stattdessen.",

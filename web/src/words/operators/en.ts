@@ -33,7 +33,8 @@ export const en = {
   disable: "Disable",
   enable: "Enable",
   remove: "Remove",
-  removeSure: "Really remove?",
+  lossWarning:
+    "All that {name} has handed out or started ends for good: links to videos, streams and meetings, stream keys, users’ logins, broadcasts and recordings that are running. Giving the rights back restores none of it.",
   staying: "This operator’s API keys and the admins added later keep their rights: {names}",
   changesEndSessions:
     "Every change ends the operator’s sessions at once. Somebody from the identity provider can come back after a removal: disable them instead.",

@@ -36,7 +36,8 @@ export const words: Translation<typeof en> = {
   disable: "Desactivar",
   enable: "Activar",
   remove: "Eliminar",
-  removeSure: "¿Eliminar?",
+  lossWarning:
+    "Todo lo que {name} haya entregado o iniciado termina para siempre: enlaces a vídeos, emisiones y reuniones, claves de emisión, sesiones de usuarios, y las emisiones y grabaciones en curso. Devolverle los permisos no restaura nada.",
   staying: "Sus claves de API y los administradores añadidos después conservan sus permisos: {names}",
   changesEndSessions:
     "Cada cambio termina al instante las sesiones del operador. Quien viene del proveedor de identidad puede volver tras ser eliminado: desactívalo en su lugar.",

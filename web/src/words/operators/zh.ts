@@ -36,7 +36,8 @@ export const words: Translation<typeof en> = {
   disable: "停用",
   enable: "启用",
   remove: "移除",
-  removeSure: "确定移除？",
+  lossWarning:
+    "{name} 发放或启动的所有内容都将永久失效：视频、直播和会议的链接，推流密钥，用户的登录，以及正在进行的直播和录制。即使恢复其权限，这些内容也不会恢复。",
   staying: "此运维人员创建的 API 密钥和之后添加的管理员仍保留权限：{names}",
   changesEndSessions: "任何更改都会立即结束该运维人员的会话。来自身份提供方的人员被移除后仍可再次登录，请改为停用。",
   auditLog: "操作记录",
