@@ -1,6 +1,6 @@
 //! The chat domain. Its rules are in the crate `state-chat`.
 
-use alloc::{collections::BTreeSet, format, string::String, vec, vec::Vec};
+use alloc::{collections::BTreeSet, string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{
@@ -25,6 +25,7 @@ use crate::{
     application_table::ApplicationTable,
     endings::{self, Thing},
     jobs::{self, JobKind, JobPolicy, Jobs},
+    withdrawals::restore::report,
 };
 
 /// Accounts, relations, groups and conversations.
@@ -176,12 +177,9 @@ impl Domain for Chat {
             state_chat::restore::raise_epoch(tx.rows, &user, account.epoch, tx.batch);
         }
 
-        let counts = [
-            (disabled, "accounts that were disabled or deleted later are disabled"),
-            (logged_out, "accounts keep their later logouts and passwords"),
-        ];
-        let changes = counts.into_iter().filter(|(count, _)| *count > 0);
-        changes.map(|(count, what)| format!("{what}: {count}")).collect()
+        let mut changes = report("accounts that were disabled or deleted are disabled", disabled);
+        changes.extend(report("accounts keep their later logouts and passwords", logged_out));
+        changes
     }
 
     fn due(tick: &Tick<'_>) -> Vec<ChatCommand> {

@@ -14,7 +14,6 @@
 
 use alloc::{
     collections::BTreeMap,
-    format,
     string::{String, ToString as _},
     vec,
     vec::Vec,
@@ -32,7 +31,8 @@ use proto::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Domain, Growth, State, Table, Tick, Transaction, Unreadable, key, standing_table, table::encode,
+    Domain, Growth, State, Table, Tick, Transaction, Unreadable, key, standing_table,
+    table::encode, withdrawals::restore::report,
 };
 
 /// Most makers of one thing. A further one takes the place of the earliest.
@@ -141,8 +141,7 @@ impl Domain for Endings {
 
     fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
         let count = standing_table::repeat_endings(tx, later);
-        let sentence = || format!("revoked links and removed participants stay so: {count}");
-        Vec::from_iter((count > 0).then(sentence))
+        report("revoked invite links and removed participants stay so", count)
     }
 
     fn due(tick: &Tick<'_>) -> Vec<ContinueEndings> {

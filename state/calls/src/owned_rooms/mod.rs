@@ -25,6 +25,7 @@ use proto::{
     im::UserId,
     level::{Level, Rule},
     room::{self, event::EventKind},
+    store::View,
 };
 use state_machine::{
     Domain, Growth, Tick, Transaction,
@@ -33,6 +34,7 @@ use state_machine::{
     endings::{self, Thing},
     hosting::{self, MeetingRules},
     owned_room_table, standing_table,
+    withdrawals::restore::report,
 };
 pub use state_machine::{
     owned_room_table::{OwnerPolicy, Ownership, ROOMS_OF_ACCOUNT_MAX},
@@ -146,6 +148,19 @@ impl Domain for OwnedRooms {
         if tx.level.has(Rule::OwnedRooms) {
             recordings::follow_egress(tx, egress);
         }
+    }
+
+    fn shows_withdrawals(key: &[u8]) -> bool {
+        key.starts_with(&rows::ROOMS.prefix())
+            || streams::is_stream_row(key)
+            || recording_links::is_link_row(key)
+    }
+
+    fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+        let count = keep_later_codes(tx, later)
+            + streams::end_replaced(tx, later)
+            + recording_links::remove_ended(tx, later);
+        report("links and stream keys that their owners have replaced or revoked stay ended", count)
     }
 
     fn follow_ending(tx: &mut Transaction<'_>, thing: &Thing) {
@@ -338,6 +353,26 @@ fn take_spare_code(tx: &mut Transaction<'_>, name: &RoomName) {
     }
     let revision = room.revision.saturating_add(1);
     rows::insert(tx, &owner, &OwnedRoom { code, revision, ..room });
+}
+
+/// Gives each room the code that it has in a `later` backup, and returns the number of changes.
+fn keep_later_codes(tx: &mut Transaction<'_>, later: &dyn View) -> usize {
+    let mut count = 0;
+    for OwnedRoom { room: name, code, .. } in rows::ROOMS.list(later, &[], usize::MAX) {
+        let owner = tx.state().owned_rooms.get(name.as_str()).map(|own| own.owner.clone());
+        let room = get(tx, &name).filter(|own| own.code != code);
+        let (Some(owner), Some(room)) = (owner, room) else { continue };
+
+        if of_code(tx, code).is_some() {
+            take_spare_code(tx, &name);
+        } else {
+            rows::erase(tx, &owner, &room);
+            let revision = room.revision.saturating_add(1);
+            rows::insert(tx, &owner, &OwnedRoom { code, revision, ..room });
+        }
+        count += 1;
+    }
+    count
 }
 
 fn end_short_link(tx: &mut Transaction<'_>, room: &RoomName) -> Result<(), NodeError> {

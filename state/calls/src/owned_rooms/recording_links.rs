@@ -142,6 +142,19 @@ pub(super) fn remove(tx: &mut Transaction<'_>, recording: &str) {
     endings::forget(tx, &Thing::RecordingLink(link.recording));
 }
 
+pub(super) fn is_link_row(row: &[u8]) -> bool {
+    row.starts_with(&LINKS.prefix())
+}
+
+/// Removes the links that a `later` backup lacks or has changed, and returns their number.
+pub(super) fn remove_ended(tx: &mut Transaction<'_>, later: &dyn View) -> usize {
+    let mut ended = LINKS.list(tx, &[], usize::MAX);
+    ended
+        .retain(|own| recording_link(later, &own.recording).is_none_or(|new| new.link != own.link));
+    ended.iter().for_each(|link| remove(tx, &link.recording));
+    ended.len()
+}
+
 pub(super) fn remove_all_of(tx: &mut Transaction<'_>, source: &str) {
     for recording in LINKS_BY_SOURCE.list(tx, &key(&[source]), LINKS_OF_SOURCE_MAX) {
         remove(tx, &recording);

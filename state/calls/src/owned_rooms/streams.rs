@@ -228,6 +228,30 @@ pub(super) fn follow_ending(tx: &mut Transaction<'_>, thing: &Thing) {
     save(tx, &own);
 }
 
+pub(super) fn is_stream_row(row: &[u8]) -> bool {
+    row.starts_with(&STREAMS.prefix())
+}
+
+/// Ends the keys and links in whose place a `later` backup has others, and returns their number.
+pub(super) fn end_replaced(tx: &mut Transaction<'_>, later: &dyn View) -> usize {
+    let mut ended = Vec::new();
+    for new in STREAMS.list(later, &[], usize::MAX) {
+        let Some(own) = stream(tx, new.stream.as_str()) else { continue };
+        if own.key.is_some() && own.key != new.key {
+            ended.push(Thing::StreamKey(own.stream.clone()));
+        }
+        if own.link.is_some() && own.link != new.link {
+            ended.push(Thing::StreamLink(own.stream));
+        }
+    }
+
+    for thing in &ended {
+        endings::forget(tx, thing);
+        follow_ending(tx, thing);
+    }
+    ended.len()
+}
+
 /// Has every node look at the streams of an account whose right may have changed.
 pub(super) fn announce_all_of(tx: &mut Transaction<'_>, owner: &UserId) {
     for own in streams_of_owner(tx, owner) {

@@ -387,3 +387,26 @@ fn a_disabled_owner_stops_a_recording_which_is_deleted_until_no_more_of_it_can_a
         assert_eq!(discarded_recordings(&replica.rows, 9).len(), left);
     }
 }
+
+#[test]
+fn the_restore_of_an_older_backup_keeps_the_later_short_link() {
+    let mut replica = school();
+    let room = new_room(&mut replica, "ada", 1).unwrap();
+    let mut rows = replica.rows.clone();
+    let codes = [1, 2].map(LinkCode::from_random);
+    act(&mut replica, &room, OwnedRoomAction::ReplaceLink(codes[1])).unwrap();
+
+    let mut batch = proto::store::Batch::new();
+    let at = replica.at + DAY;
+    state_machine::withdrawals::restore::repeat(
+        DOMAINS,
+        &rows,
+        &replica.rows,
+        at,
+        Level::MAX,
+        &mut batch,
+    )
+    .unwrap();
+    rows.write(batch);
+    assert_eq!(codes.map(|code| of_code(&rows, code)), [None, Some(room)]);
+}

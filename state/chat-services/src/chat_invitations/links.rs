@@ -235,6 +235,21 @@ fn check_inviter(rows: &dyn View, id: &GroupId, user: Option<&UserId>) -> Result
     }
 }
 
+pub(super) fn is_link_row(row: &[u8]) -> bool {
+    row.starts_with(&LINKS.prefix())
+}
+
+/// Removes the links that the rows of a `later` backup lack, and returns their number.
+pub(super) fn remove_ended(tx: &mut Transaction<'_>, later: &dyn View) -> usize {
+    let mut ended = GROUPS.list(tx, &[], usize::MAX);
+    ended.retain(|group| {
+        let name = key(&[group.as_str()]);
+        LINKS.get(tx, &name) != LINKS.get(later, &name)
+    });
+    ended.iter().for_each(|group| remove(tx, group));
+    ended.len()
+}
+
 pub(super) fn remove(tx: &mut Transaction<'_>, group: &GroupId) {
     let name = key(&[group.as_str()]);
     if let Some(link) = LINKS.get(tx, &name) {

@@ -6,13 +6,14 @@ pub mod links;
 #[cfg(test)]
 pub(crate) mod tests;
 
-use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
+use alloc::{boxed::Box, collections::BTreeMap, string::String, vec::Vec};
 
 use proto::{
     error::{ErrorCode, NodeError},
     im::{UserId, id::SessionId},
     level::{Level, Rule},
     room,
+    store::View,
 };
 use serde::{Deserialize, Serialize};
 use state_chat::KeyedRequest;
@@ -21,6 +22,7 @@ use state_machine::{
     application_sweep::Sweep,
     chat::{ChatChange, apply_once},
     endings::Thing,
+    withdrawals::restore::report,
 };
 
 /// A change of a call or a link.
@@ -88,6 +90,14 @@ impl Domain for ChatInvitations {
             callers::follow_chat(tx, change.events);
         }
         links::follow_chat(tx, change);
+    }
+
+    fn shows_withdrawals(key: &[u8]) -> bool {
+        links::is_link_row(key)
+    }
+
+    fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+        report("links of groups that have ended are removed", links::remove_ended(tx, later))
     }
 
     fn follow_ending(tx: &mut Transaction<'_>, thing: &Thing) {

@@ -18,6 +18,7 @@ use state_machine::{
     Domain, Growth, Table, Transaction,
     endings::{self, Thing},
     withdrawals,
+    withdrawals::restore::report,
 };
 
 /// Most tokens. Spent ones stay until their room is needed, so that a refusal can say why.
@@ -226,6 +227,17 @@ impl Domain for Joins {
             }
         }
         Ok(None)
+    }
+
+    fn shows_withdrawals(key: &[u8]) -> bool {
+        key.starts_with(&TOKENS.prefix())
+    }
+
+    fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+        let mut ended = tokens(tx);
+        ended.retain(|token| TOKENS.get(later, &token.digest.id).as_ref() != Some(token));
+        ended.iter().for_each(|token| remove(tx, token.digest.id));
+        report("join tokens that were used or revoked are removed", ended.len())
     }
 
     fn follow_ending(tx: &mut Transaction<'_>, thing: &Thing) {

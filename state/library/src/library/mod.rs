@@ -30,12 +30,13 @@ mod tests;
 mod time_shift;
 mod viewers;
 
-use alloc::{vec, vec::Vec};
+use alloc::{string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{
     error::{ErrorCode, NodeError},
     level::Level,
+    store::View,
 };
 use serde::{Serialize, de::DeserializeOwned};
 use state_machine::{
@@ -44,6 +45,7 @@ use state_machine::{
     blobs::{BlobCommand, Blobs},
     losses::Loss,
     reservations::{self, UploadKey},
+    withdrawals::restore::report,
 };
 
 pub(crate) use self::events::record_event;
@@ -136,6 +138,14 @@ impl Domain for Library {
             || events::is_due(tick.rows, tick.now)
             || statistics::is_due(tick.rows, tick.now);
         if is_due { vec![LibraryCommand::Expire] } else { Vec::new() }
+    }
+
+    fn shows_withdrawals(key: &[u8]) -> bool {
+        viewers::is_revocation_row(key)
+    }
+
+    fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+        report("revoked viewers of assets stay so", viewers::repeat_revocations(tx, later))
     }
 
     fn sweep(tx: &mut Transaction<'_>, sweep: &mut Sweep<'_>) {

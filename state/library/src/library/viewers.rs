@@ -8,7 +8,7 @@ use core::time::Duration;
 
 use proto::{
     error::{ErrorCode, NodeError},
-    store::View,
+    store::{Direction, ScanControl, View},
     time::LogTime,
 };
 use state_machine::{Table, Transaction, application_sweep::Sweep, key};
@@ -70,6 +70,34 @@ pub(super) fn revoke(
     IN_ORDER.put(tx, &order_key(library, at, &viewer), &(at, viewer));
     COUNTS.put(tx, &of_library, &(others + 1));
     Ok(())
+}
+
+pub(super) fn is_revocation_row(row: &[u8]) -> bool {
+    row.starts_with(&REVOKED_AT.prefix())
+}
+
+/// Revokes the viewers whom a `later` backup has revoked since, and returns their number.
+pub(super) fn repeat_revocations(tx: &mut Transaction<'_>, later: &dyn View) -> usize {
+    let prefix = REVOKED_AT.prefix();
+    let mut revoked = Vec::new();
+    later.scan_prefix(&prefix, Direction::Up, &mut |row, _| {
+        let name = row.get(prefix.len()..).unwrap_or_default();
+        let mut parts = name.split(|byte| *byte == 0xff).map(String::from_utf8_lossy);
+        if let (Some(library), Some(viewer)) = (parts.next(), parts.next()) {
+            revoked.push((library.into_owned(), viewer.into_owned()));
+        }
+        ScanControl::Continue
+    });
+
+    let mut count = 0;
+    for (library, viewer) in revoked {
+        let is_later =
+            viewer_revoked_at(later, &library, &viewer) > viewer_revoked_at(tx, &library, &viewer);
+        if is_later && revoke(tx, &library, viewer).is_ok() {
+            count += 1;
+        }
+    }
+    count
 }
 
 fn order_key(library: &str, at: LogTime, viewer: &str) -> Vec<u8> {

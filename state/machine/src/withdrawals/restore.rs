@@ -5,7 +5,7 @@
 //!
 //! [`Domain::repeat_withdrawals`]: crate::Domain::repeat_withdrawals
 
-use alloc::{string::String, sync::Arc, vec::Vec};
+use alloc::{format, string::String, sync::Arc, vec::Vec};
 
 use proto::{
     level::Level,
@@ -37,4 +37,10 @@ pub fn repeat(
     let mut state = Arc::new(State::read(&Overlay { base: rows, batch })?);
     let mut tx = Transaction::new(domains, rows, at, level, &mut state, batch);
     Ok(domains.iter().flat_map(|domain| (domain.repeat_withdrawals)(&mut tx, later)).collect())
+}
+
+/// The sentence about `count` changes of one kind, unless there are none.
+#[must_use]
+pub fn report(what: &str, count: usize) -> Vec<String> {
+    Vec::from_iter((count > 0).then(|| format!("{what}: {count}")))
 }

@@ -16,6 +16,8 @@ use proto::{
     store::{Batch, Direction, Memory, ScanControl, View as _},
     time::LogTime,
 };
+use state_cluster::joins::{self, JoinCommand, Joins, Token, TokenDigest};
+use state_library::library::{self, Library, LibraryCommand};
 use state_machine::{
     State,
     api_key_table::{NodeKeys, Vault},
@@ -27,6 +29,7 @@ use state_machine::{
 };
 use state_operators::operators::{self, Change, OperatorCommand, Operators, Role};
 use state_registry::DOMAINS;
+use state_streams::stream_bans::{self, StreamBanCommand, StreamBans, Target};
 
 const RESTORED_AT: LogTime = LogTime(9_000_000);
 
@@ -197,4 +200,33 @@ fn a_deleted_application_comes_back_suspended_and_a_revoked_link_stays_so() {
     assert_eq!(states, [ApplicationState::Active, ApplicationState::Suspended]);
     let link = state.standing(&"hall".into(), &"stoa:guest-link".into()).unwrap();
     assert!(link.ended_at.is_some_and(|at| at < state.standings.last_ending()));
+}
+
+#[test]
+fn bans_revoked_viewers_and_revoked_join_tokens_stay() {
+    let mut replica = Replica::new(DOMAINS);
+    for id in [1, 2] {
+        let digest = TokenDigest { id: [id; 4], hash: [id; 32] };
+        let token = Token { digest, expires_at: None, uses_left: None };
+        replica.apply::<Joins>(&JoinCommand::Create(token)).unwrap();
+    }
+
+    let (rows, _) = restored(replica, |replica| {
+        replica.apply::<Joins>(&JoinCommand::Revoke([1; 4])).unwrap();
+        let ban = StreamBanCommand::BanStream {
+            stream: "show".into(),
+            until: LogTime(99_000_000),
+            reason: String::new(),
+            covers_recordings: true,
+        };
+        replica.apply::<StreamBans>(&ban).unwrap();
+        let revoke = LibraryCommand::RevokeViewer { library: String::new(), viewer: "eve".into() };
+        replica.apply::<Library>(&revoke).unwrap();
+    });
+
+    assert_eq!(Vec::from_iter(joins::tokens(&rows).iter().map(|own| own.digest.id)), [[2; 4]]);
+    let show = Target::stream("show".into());
+    assert!(stream_bans::find(&rows, &show).is_some());
+    assert!(stream_bans::covers_recordings(&rows, &show));
+    assert_eq!(library::viewer_revoked_at(&rows, "", "eve"), RESTORED_AT);
 }

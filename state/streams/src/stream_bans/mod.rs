@@ -19,6 +19,7 @@ use proto::{
 use serde::{Deserialize, Serialize};
 use state_machine::{
     Domain, Growth, Table, Tick, Transaction, application_sweep::Sweep, check_length, ingress, key,
+    withdrawals::restore::report,
 };
 
 use crate::stream_sessions::{self, EndReason};
@@ -162,6 +163,25 @@ impl Domain for StreamBans {
         };
         tx.emit::<Self>(vec![event]);
         Ok(None)
+    }
+
+    fn shows_withdrawals(key: &[u8]) -> bool {
+        key.starts_with(&BANS.prefix()) || key.starts_with(&COVERING.prefix())
+    }
+
+    fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+        let mut count = 0;
+        for ban in BANS.list(later, &[], usize::MAX) {
+            let target = ban.target.clone();
+            let is_longer = find(tx, &target).is_none_or(|own| own.until < ban.until);
+            if is_longer && put(tx, ban).is_ok() {
+                count += 1;
+            }
+            if covers_recordings(later, &target) && find(tx, &target).is_some() {
+                set_covering(tx, &target, true);
+            }
+        }
+        report("later bans of streams and viewers are kept", count)
     }
 
     fn due(tick: &Tick<'_>) -> Vec<StreamBanCommand> {

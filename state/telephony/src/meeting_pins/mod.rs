@@ -7,7 +7,7 @@
 #[cfg(test)]
 mod tests;
 
-use alloc::{format, vec::Vec};
+use alloc::{format, string::String, vec::Vec};
 
 use proto::{
     error::{ErrorCode, NodeError},
@@ -21,6 +21,7 @@ use state_machine::{
     Domain, Growth, Table, Transaction, application_sweep,
     endings::{self, Thing},
     key, withdrawals,
+    withdrawals::restore::report,
 };
 
 use crate::trunks::PinDigest;
@@ -114,6 +115,17 @@ impl Domain for MeetingPins {
                 Ok(())
             }
         }
+    }
+
+    fn shows_withdrawals(key: &[u8]) -> bool {
+        key.starts_with(&PINS.prefix())
+    }
+
+    fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+        let mut ended = OF_MEETING.list(tx, &[], usize::MAX);
+        ended.retain(|digest| find(later, digest).is_none());
+        ended.iter().for_each(|digest| remove(tx, digest));
+        report("PINs that have ended are removed", ended.len())
     }
 
     fn follow_ending(tx: &mut Transaction<'_>, thing: &Thing) {
