@@ -15,7 +15,7 @@ use crate::{
     files::upload,
     harness::{
         API_KEY, API_SECRET, ChatSocket, Client, Node, RtmpSession, SignalSocket, claims_of,
-        join_claims, join_token, now_ms, until,
+        join_claims, join_token, now_ms, sign, until,
     },
     operators::sign_in,
     rights::{
@@ -55,6 +55,7 @@ pub(super) struct Kit<'a> {
     model: &'a Model,
     maker: Maker,
     owner: Owner,
+    number: usize,
     /// That of its user, its group, its room and its stream.
     name: String,
     /// The maker with all its rights.
@@ -107,7 +108,7 @@ impl<'a> Kit<'a> {
             Maker::Password => node.anonymous(),
         };
         let (name, presence) = (format!("{prefix}kit{number}"), Presence::default());
-        Self { node, model, maker, owner, name, caller, credentials: Vec::new(), presence }
+        Self { node, model, maker, owner, number, name, caller, credentials: Vec::new(), presence }
     }
 
     /// Returns what was done, too. With `is_by_login`, a back end or an operator acts for the user
@@ -129,6 +130,7 @@ impl<'a> Kit<'a> {
         if !matches!(self.maker, Maker::Password) {
             self.add_makers_token();
             self.add_meeting().await;
+            self.add_guest().await;
             self.add_signed_upload().await;
             self.add_stream_key().await;
             self.add_stream().await;
@@ -347,6 +349,26 @@ impl<'a> Kit<'a> {
         let offer = Trial::post(&format!("/whip/{room}"), Value::Null);
         let offer = offer.with_token(&string(&ingress["streamKey"]));
         self.add(Kind::IngressKey, &[], offer.accepted_if(|response| response.status == 415));
+    }
+
+    /// An account with a back end's undated token, which comes into the kit's room by a link.
+    async fn add_guest(&mut self) {
+        let (room, user) = (self.name.clone(), format!("{}-guest", self.name));
+        self.node.enroll([&user]).await;
+        let token = sign(json!({ "sub": user, "im": true, "exp": now_ms() / 1_000 + 3_600 }));
+        self.credentials.push(Credential {
+            kind: Kind::UndatedChatToken,
+            origin: self.name.clone(),
+            ties: vec![Tie::Guest(self.number), Tie::Active(self.owner)],
+            trial: Trial::get(&token, "/v1/conversations"),
+        });
+
+        let path = format!("/v1/rooms/{room}/invite-links");
+        let link = self.room_admin().post(&path, json!({ "role": "host" })).ok().await;
+        let path = format!("/v1/rooms/{room}/knock/verified");
+        let admitted = self.bearer(&token).post(&path, json!({ "link": link["token"] })).ok().await;
+        let ties = [self.makers_secret(), Tie::Guest(self.number)];
+        self.add(Kind::VerifiedNamesToken, &ties, Trial::join(&string(&admitted["token"])));
     }
 
     async fn add_signed_upload(&mut self) {

@@ -78,6 +78,12 @@ async fn play(world: &World, seed: u64) -> Verdicts {
         pass(PAUSE_AFTER_STEP).await;
         assert_as_promised(&probe(&mut cluster, &mut verdicts).await, &story);
     }
+
+    if let Some(what) = cluster.remove_application().await {
+        story.push(what);
+        pass(PAUSE_AFTER_STEP).await;
+        assert_as_promised(&probe(&mut cluster, &mut verdicts).await, &story);
+    }
     verdicts
 }
 

@@ -33,6 +33,8 @@ pub(super) struct Model {
     pub(super) stored: Vec<KeyId>,
     pub(super) customers: [Customer; 3],
     pub(super) operators: Vec<Operator>,
+    /// The kits whose guest account was disabled or logged out everywhere.
+    pub(super) revoked_guests: Vec<usize>,
     /// Counts the edge keys that were replaced.
     pub(super) edge_key: usize,
     /// Counts the steps after which a call may be over, though nobody has lost a right.
@@ -93,6 +95,8 @@ pub(super) enum Tie {
     KeptKey(KeyId),
     /// This operator has made it.
     Operator { operator: usize, span: usize },
+    /// It came from the guest account of the kit with this number.
+    Guest(usize),
     /// It is signed with this seed.
     Seed { owner: Owner, seed: usize },
     /// It rests while this application is suspended.
@@ -143,6 +147,7 @@ impl Model {
             }
             Tie::Key(key) | Tie::KeptKey(key) => self.has_key(key),
             Tie::Operator { operator, span } => self.operators[operator].span == span,
+            Tie::Guest(kit) => !self.revoked_guests.contains(&kit),
             Tie::Seed { owner, seed } => self.customers[owner].seed == seed,
             Tie::Active(owner) => self.is_active(owner),
             Tie::OpenRoom { owner, suspensions } => {

@@ -12,7 +12,10 @@ use serde_json::{Value, json};
 
 use super::{
     kits::{Credential, Kit, Maker, Presence},
-    model::{BLOG, CLUSTER, KeyId, Model, Operator, Owner, ROOT_KEY, SHOP, Standing, Tie, name_of},
+    model::{
+        BLOG, CLUSTER, KeyId, Model, Operator, Owner, Promise::Holds, ROOT_KEY, SHOP, Standing,
+        Tie, name_of,
+    },
 };
 use crate::{
     applications::keys::Key,
@@ -51,6 +54,8 @@ pub(super) enum Step {
     AddOperator,
     DemoteOperator,
     RemoveOperator,
+    LogOutGuest,
+    DisableGuest,
     Suspend,
     Resume,
     Delete,
@@ -68,6 +73,7 @@ pub(super) const STEPS: &[Step] = {
         AddFileKey, AddFileKey, ChangeFileKey, RemoveFileKey, ReplaceEdgeKey, Restart,
         RotateClusterSeed, RotateApplicationSeed,
         AddOperator, AddOperator, AddOperator, DemoteOperator, RemoveOperator,
+        LogOutGuest, DisableGuest,
         Suspend, Suspend, Resume, Delete,
     ]
 };
@@ -139,6 +145,8 @@ impl Cluster {
             Step::AddOperator => self.add_operator(node).await,
             Step::DemoteOperator => self.take_rights(node, Some("viewer")).await,
             Step::RemoveOperator => self.take_rights(node, None).await,
+            Step::LogOutGuest => self.revoke_guest(node, false).await,
+            Step::DisableGuest => self.revoke_guest(node, true).await,
             Step::Suspend => self.change_standing(node, Standing::Suspended).await,
             Step::Resume => self.change_standing(node, Standing::Active).await,
             Step::Delete => self.change_standing(node, Standing::Deleted).await,
@@ -367,6 +375,48 @@ impl Cluster {
         Some(format!("{} gets the role {role:?}", operator_name(operator)))
     }
 
+    /// A disabled account is enabled again at once, and must not get its tokens back.
+    async fn revoke_guest(&mut self, node: &Node, disables: bool) -> Option<String> {
+        let model = &self.model;
+        let holding = self.credentials.iter().filter(|own| model.promise(&own.ties).0 == Holds);
+        let guests = holding.filter_map(|own| match own.ties.first() {
+            Some(Tie::Guest(kit)) => Some((*kit, format!("{}-guest", own.origin))),
+            _ => None,
+        });
+        let (kit, user) = guests.choose(&mut self.rng)?;
+
+        if disables {
+            for is_disabled in [true, false] {
+                let state = json!({ "disabled": is_disabled });
+                node.backend().patch(&format!("/v1/accounts/{user}/state"), state).ok().await;
+            }
+        } else {
+            node.backend().delete(&format!("/v1/sessions?as={user}")).ok().await;
+        }
+        self.model.revoked_guests.push(kit);
+        Some(format!("the tokens of {user} are revoked, by disabling: {disables}"))
+    }
+
+    /// Takes the application of the files out of them with all its keys. No step can follow.
+    pub(super) async fn remove_application(&mut self) -> Option<String> {
+        if !self.model.is_active(BLOG) {
+            return None;
+        }
+        for key in (0..self.model.keys.len()).filter(|key| self.model.keys[*key].owner == BLOG) {
+            if self.model.stored.contains(&key) && self.model.has_key(key) {
+                self.nodes[0].operator().delete(&self.model.keys[key].key.path()).ok().await;
+            }
+        }
+        self.model.filed.retain(|key| self.model.keys[*key].owner != BLOG);
+        self.reload().await;
+
+        for key in self.model.keys.iter_mut().filter(|key| key.owner == BLOG) {
+            key.is_revoked = true;
+        }
+        self.model.customers[BLOG].standing = Standing::Suspended;
+        Some("blog leaves the files".to_owned())
+    }
+
     async fn change_standing(&mut self, node: &Node, standing: Standing) -> Option<String> {
         let is_suspended = standing == Standing::Suspended;
         let before = if is_suspended { Standing::Active } else { Standing::Suspended };
@@ -426,6 +476,9 @@ fn config(model: &Model, lines: &BTreeMap<KeyId, Value>) -> Value {
         }
     }
     let of_blog = model.filed.iter().filter(|key| model.keys[**key].owner == BLOG);
-    config["applications"][name_of(BLOG)] = json!({ "keys": Vec::from_iter(of_blog.map(name)) });
+    let of_blog = Vec::from_iter(of_blog.map(name));
+    if !of_blog.is_empty() {
+        config["applications"][name_of(BLOG)] = json!({ "keys": of_blog });
+    }
     config
 }
