@@ -15,7 +15,7 @@ use tokio::{sync::mpsc, task::JoinSet, time::interval};
 
 use crate::{
     address::is_same,
-    credential::{SharedSecret, Side, sha256},
+    credential::{SharedSecret, Side, is_signed, sha256},
     protocol::{Answer, Applicant, Credential, Request, Response, decode, encode},
     rate_limit::{Refusals, WINDOW},
 };
@@ -106,12 +106,22 @@ impl Responder {
             return refused("the request is unreadable");
         };
         let role = match credential {
-            Credential::LearnerToken { .. } => Role::Learner,
-            Credential::Token { .. } | Credential::Proof(_) => Role::Voter,
+            Credential::LearnerToken { .. } | Credential::SignedToken { is_learner: true, .. } => {
+                Role::Learner
+            }
+            Credential::Token { .. } | Credential::SignedToken { .. } | Credential::Proof(_) => {
+                Role::Voter
+            }
         };
         let (token, proof) = match (credential, secret) {
             (Credential::Token { id, secret } | Credential::LearnerToken { id, secret }, _) => {
                 (Some(TokenDigest { id, hash: sha256(&secret) }), None)
+            }
+            (Credential::SignedToken { id, key, signature, .. }, _) => {
+                if !is_signed(&key, exchange.binding, &signature) {
+                    return refused("the token's signature is wrong");
+                }
+                (Some(TokenDigest { id, hash: key }), None)
             }
             (Credential::Proof(proof), Some(secret))
                 if secret.verify(Side::Client, exchange.binding, &proof) =>

@@ -3,14 +3,38 @@
 use std::str::FromStr;
 
 use anyhow::{Context as _, anyhow, ensure};
-use aws_lc_rs::{digest, hmac};
+use aws_lc_rs::{
+    digest, hmac,
+    signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey},
+};
 use mesh::join::ChannelBinding;
 
 const TOKEN_PREFIX: &str = "stoa1";
 /// Whoever answers at a peer's address gets a proof, and can try guesses against it offline.
 const SECRET_BYTES_MIN: usize = 32;
 
-/// A join token: `stoa1.<SHA-256 of the CA certificate>.<id>.<secret>`, in hexadecimal.
+/// How a token's holder shows it to a member.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum TokenKind {
+    /// It sends the secret, as programs without `Rule::PinnedKeys` expect.
+    Sent,
+    /// It signs the TLS session with a key that follows from the secret. A removed node can pose as
+    /// a member with the CA's key, and must not get the token that way.
+    Signing,
+}
+
+impl TokenKind {
+    /// What such a token says about the CA whose certificate has this SHA-256. The kind is part of
+    /// it, so that no server can choose the weaker one.
+    pub(crate) fn authority(self, fingerprint: [u8; 32]) -> [u8; 32] {
+        match self {
+            Self::Sent => fingerprint,
+            Self::Signing => sha256(&[&b"stoa-signing-token"[..], &fingerprint].concat()),
+        }
+    }
+}
+
+/// A join token: `stoa1.<digest of the CA certificate>.<id>.<secret>`, in hexadecimal.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Token {
     pub(crate) authority: [u8; 32],
@@ -19,6 +43,31 @@ pub struct Token {
 }
 
 impl Token {
+    /// Its kind, if it is of the CA with this DER certificate.
+    pub(crate) fn kind_under(&self, authority: &[u8]) -> Option<TokenKind> {
+        let fingerprint = sha256(authority);
+        let kinds = [TokenKind::Sent, TokenKind::Signing];
+        kinds.into_iter().find(|kind| kind.authority(fingerprint) == self.authority)
+    }
+
+    /// What the cluster stores to recognise it: the secret's SHA-256, or the public key.
+    pub(crate) fn verifier(&self, kind: TokenKind) -> anyhow::Result<[u8; 32]> {
+        Ok(match kind {
+            TokenKind::Sent => sha256(&self.secret),
+            TokenKind::Signing => array(self.signing_key()?.public_key().as_ref()),
+        })
+    }
+
+    /// The signature of a [`TokenKind::Signing`] token for one TLS session.
+    pub(crate) fn sign(&self, binding: ChannelBinding) -> anyhow::Result<Vec<u8>> {
+        Ok(self.signing_key()?.sign(&statement(Side::Client, binding)).as_ref().to_vec())
+    }
+
+    fn signing_key(&self) -> anyhow::Result<Ed25519KeyPair> {
+        let seed = sha256(&[&b"stoa-token-key"[..], &self.secret].concat());
+        Ed25519KeyPair::from_seed_unchecked(&seed).map_err(|_| anyhow!("the token gives no key"))
+    }
+
     /// Its text, including the secret.
     #[must_use]
     pub fn reveal(&self) -> String {
@@ -43,6 +92,12 @@ impl FromStr for Token {
         };
         read().context("this is not a whole join token: `stoa cluster token` prints one line that begins with stoa1")
     }
+}
+
+/// Whether the token with the public `key` has signed this TLS session.
+pub(crate) fn is_signed(key: &[u8; 32], binding: ChannelBinding, signature: &[u8]) -> bool {
+    let key = UnparsedPublicKey::new(&ED25519, key);
+    key.verify(&statement(Side::Client, binding), signature).is_ok()
 }
 
 /// Who gives a proof, so that none can be reflected.
@@ -112,7 +167,24 @@ pub(crate) fn unhex<const N: usize>(text: &str) -> Option<[u8; N]> {
 mod tests {
     use mesh::join::ChannelBinding;
 
-    use super::{SharedSecret, Side, Token};
+    use super::{SharedSecret, Side, Token, TokenKind, is_signed, sha256};
+
+    #[test]
+    fn a_signing_token_keeps_its_kind_and_its_signature_holds_for_one_session() {
+        let authority = TokenKind::Signing.authority(sha256(b"ca"));
+        let token = Token { authority, id: [1; 4], secret: [2; 16] };
+        assert_eq!(token.kind_under(b"ca"), Some(TokenKind::Signing));
+        assert_eq!(token.kind_under(b"another ca"), None);
+
+        let key = token.verifier(TokenKind::Signing).unwrap();
+        let session = ChannelBinding([1; 32]);
+        let signature = token.sign(session).unwrap();
+        assert!(is_signed(&key, session, &signature));
+        assert!(!is_signed(&key, ChannelBinding([2; 32]), &signature));
+
+        let guessed = Token { secret: [3; 16], ..token };
+        assert!(!is_signed(&key, session, &guessed.sign(session).unwrap()));
+    }
 
     #[test]
     fn a_token_survives_an_editor_but_not_a_cut() {

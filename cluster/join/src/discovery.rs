@@ -13,7 +13,7 @@ use tokio::{net::TcpListener, sync::watch, task::JoinSet, time::sleep};
 
 use crate::{
     admission::{self, Responder},
-    credential::{SharedSecret, Side, Token, sha256},
+    credential::{SharedSecret, Side, Token, TokenKind, sha256},
     health, identity,
     protocol::{Answer, Applicant, Credential, Request, Response, decode, encode},
     settings::Local,
@@ -192,13 +192,23 @@ impl Method {
         let binding = client.binding;
         let credential = match self {
             Self::Secret(secret) => Credential::Proof(secret.prove(Side::Client, binding)),
-            Self::Token(Token { authority, id, secret }, role) => {
-                if sha256(&client.authority().context("it is in no cluster")?) != *authority {
-                    return Ok(Answer::Refused("the token is of another cluster".to_owned()));
-                }
-                match role {
-                    Role::Voter => Credential::Token { id: *id, secret: *secret },
-                    Role::Learner => Credential::LearnerToken { id: *id, secret: *secret },
+            Self::Token(token, role) => {
+                let Token { id, secret, .. } = *token;
+                let authority = client.authority().context("it is in no cluster")?;
+                match (token.kind_under(&authority), role) {
+                    (None, _) => {
+                        return Ok(Answer::Refused("the token is of another cluster".to_owned()));
+                    }
+                    (Some(TokenKind::Sent), Role::Voter) => Credential::Token { id, secret },
+                    (Some(TokenKind::Sent), Role::Learner) => {
+                        Credential::LearnerToken { id, secret }
+                    }
+                    (Some(kind @ TokenKind::Signing), _) => Credential::SignedToken {
+                        id,
+                        key: token.verifier(kind)?,
+                        signature: token.sign(binding)?,
+                        is_learner: *role == Role::Learner,
+                    },
                 }
             }
         };

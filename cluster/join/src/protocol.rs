@@ -29,6 +29,15 @@ pub enum Credential {
     Proof([u8; 32]),
     /// [`Self::Token`] from a node that never votes, and wants no CA key.
     LearnerToken { id: [u8; 4], secret: [u8; 16] },
+    /// A token's signature of this TLS session, which is of no use in another.
+    SignedToken {
+        id: [u8; 4],
+        /// The token's Ed25519 public key.
+        key: [u8; 32],
+        signature: Vec<u8>,
+        /// The node never votes, and wants no CA key.
+        is_learner: bool,
+    },
 }
 
 /// A node that wants an id.

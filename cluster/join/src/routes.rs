@@ -23,7 +23,7 @@ use serde::{Deserialize, Serialize};
 use state_cluster::joins::{self, JoinCommand, Joins, TokenDigest};
 
 use crate::{
-    credential::{Token, random, sha256, unhex},
+    credential::{Token, TokenKind, random, unhex},
     service::JoinService,
 };
 
@@ -122,11 +122,11 @@ async fn create(
     let log = &service.log;
     // Before the node makes a CA and opens a port for nothing.
     log.require_rule(Rule::JoinTokens)?;
-    let token = mint(&service)
+    let (token, digest) = mint(&service)
         .await
         .map_err(|error| NodeError::new(ErrorCode::ClusterUnchanged, format!("{error:#}")))?;
     let row = joins::Token {
-        digest: TokenDigest { id: token.id, hash: sha256(&token.secret) },
+        digest,
         expires_at: (ttl_seconds > 0)
             .then(|| log.log_time() + Duration::from_secs(ttl_seconds.into())),
         uses_left: (uses > 0).then_some(uses),
@@ -138,8 +138,15 @@ async fn create(
     Ok(Json(Created { id, token: token.reveal(), address: service.address() }))
 }
 
-async fn mint(service: &JoinService) -> anyhow::Result<Token> {
-    Ok(Token { authority: service.open().await?, id: random()?, secret: random()? })
+/// A new token, and what the cluster stores of it.
+async fn mint(service: &JoinService) -> anyhow::Result<(Token, TokenDigest)> {
+    let can_sign = service.log.level().has(Rule::PinnedKeys);
+    let kind = if can_sign { TokenKind::Signing } else { TokenKind::Sent };
+    let authority = kind.authority(service.open().await?);
+
+    let token = Token { authority, id: random()?, secret: random()? };
+    let digest = TokenDigest { id: token.id, hash: token.verifier(kind)? };
+    Ok((token, digest))
 }
 
 async fn list(

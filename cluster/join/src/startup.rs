@@ -9,7 +9,6 @@ use proto::id::NodeId;
 
 use crate::{
     address::parse_address,
-    credential::sha256,
     discovery::{self, Method},
     identity,
     identity_check::IdentityFiles,
@@ -132,7 +131,7 @@ fn own_identity(local: &Local, node: NodeId) -> anyhow::Result<Identity> {
     let identity = identity::load(&identity::folder(dir))?;
     // The token's file may be gone by now.
     if let Ok(Some(token)) = settings.token()
-        && token.authority != sha256(identity.authority())
+        && token.kind_under(identity.authority()).is_none()
     {
         bail!(foreign_data(local));
     }

@@ -49,7 +49,7 @@ pub type PublicKey = Vec<u8>;
 pub struct TokenDigest {
     /// Its public id.
     pub id: [u8; 4],
-    /// SHA-256 of its secret.
+    /// SHA-256 of its secret, or the public key of a token that signs.
     pub hash: [u8; 32],
 }
 
