@@ -161,7 +161,7 @@ async fn start_store(
     }
 
     let store = Store::start(settings, log, &cluster.mesh())?;
-    let startup = startup::finish(join, &store, &shared.reason_to_wait);
+    let startup = startup::finish(join, &store, cluster, &shared.reason_to_wait);
     Ok((store, startup))
 }
 

@@ -240,13 +240,14 @@ impl Store {
     pub async fn take_over(&self, answering: &BTreeSet<NodeId>) -> Result<TakenOver, NodeError> {
         let log = &self.0.node.log;
         log.linearizable().await?;
-        if log.cluster().is_none() {
+        let Some(identity) = log.cluster() else {
             let message = format!(
                 "the cluster gets its id at feature level {}; run `stoa cluster level raise`",
                 Rule::ClusterId.level()
             );
             return Err(NodeError::new(ErrorCode::ClusterUnchanged, message));
-        }
+        };
+        let ancestors: Vec<ClusterId> = identity.origins.iter().map(|it| it.cluster).collect();
 
         self.0.node.machine.adopt().map_err(|error| {
             let message = format!("the data folder cannot be written: {error}");
@@ -256,7 +257,11 @@ impl Store {
         let mut buckets = Vec::new();
         for StampedBucket { bucket, lease, .. } in &self.0.buckets {
             let location = bucket.location("");
-            bucket.take_over().await.map_err(|error| {
+            let take_over = async {
+                bucket.take_over().await?;
+                bucket.announce_replacement(&ancestors).await
+            };
+            take_over.await.map_err(|error| {
                 let message = format!("{location} was not taken over: {error}");
                 NodeError::new(ErrorCode::StorageUnavailable, message)
             })?;
@@ -270,6 +275,16 @@ impl Store {
         };
         let (nodes, failed_nodes) = log.members().iter().map(|node| node.0).partition(has_stamped);
         Ok(TakenOver { buckets, nodes, failed_nodes })
+    }
+
+    /// The location of a bucket that a cluster which was restored from this one has taken over.
+    pub async fn find_successor(&self) -> Option<String> {
+        for StampedBucket { bucket, .. } in &self.0.buckets {
+            if timeout(STAMP_WITHIN, bucket.is_replaced()).await == Ok(true) {
+                return Some(bucket.location(""));
+            }
+        }
+        None
     }
 
     /// Whether this is a single node whose data was copied, or of which another copy runs.

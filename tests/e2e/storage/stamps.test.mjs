@@ -5,6 +5,7 @@ import { cp, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { backendToken, ok } from "../../harness/chat.mjs";
+import { unready } from "../../harness/join.mjs";
 import { extended, scenario } from "../../harness/scenario.mjs";
 import { BUCKET, Seaweed } from "../../harness/seaweed.mjs";
 import { until } from "../../harness/wait.mjs";
@@ -62,6 +63,10 @@ scenario(
     await assertServed([restored], [second]);
     assert.equal(await deleteRecording(restored), 204);
     await until("the original to say so", async () => (await storage(original)).includes("take-over"));
+
+    await original.end();
+    await original.spawn(false);
+    await unready(original, /has replaced this node's, so this node takes no writes/);
   },
 );
 

@@ -67,7 +67,7 @@ pub enum DataFault {
         /// The file by which it remembers that.
         marker: PathBuf,
     },
-    /// A cluster that was restored from this one's backup answers at a member's address.
+    /// A cluster that was restored from this one's backup has a member's address, or its bucket.
     Replaced {
         /// The file by which this node remembers that.
         marker: PathBuf,
@@ -182,7 +182,7 @@ impl fmt::Display for DataFault {
             ),
             Self::Replaced { marker } => write!(
                 f,
-                "A cluster that was restored from a backup has replaced this node's, so this node takes no writes. Stop it, or erase its data and let it join. If the restored cluster is the wrong one, stop that, delete {} and restart this node.",
+                "A cluster that was restored from a backup has replaced this node's, so this node takes no writes. Stop it, or erase its data and let it join. If the restored cluster is the wrong one, stop that, and delete {}. If it has taken buckets over, also delete .replaced.stoa-cluster in them. Then restart this node.",
                 marker.display()
             ),
             Self::Link(conflict) => conflict.fmt(f),

@@ -37,7 +37,7 @@ impl ClusterHandle {
     }
 
     /// Makes this node [`DataFault::Replaced`], also after a restart, because a restored cluster
-    /// has proved itself at a member's `address`. It blocks.
+    /// has proved itself at `address`, which is a member's or a bucket's. It blocks.
     pub fn on_replaced(&self, address: &str) {
         self.shared.upkeep.condition.on_replaced(address);
     }

@@ -12,6 +12,8 @@ use super::{Bucket, NodeRole};
 
 /// The stamp's name in the folder. It holds the cluster's id.
 const STAMP: &str = ".stoa-cluster";
+/// The ids of the clusters that a restored one has replaced by its take-over, one on each line.
+const REPLACED: &str = ".replaced.stoa-cluster";
 /// A file that is there for a moment, to find out whether the keys may read.
 const PROBE: &str = ".stoa-cluster.probe";
 /// The store's codes for keys that may do nothing at all.
@@ -136,6 +138,29 @@ impl Bucket {
         self.seize_lease().await
     }
 
+    /// Tells the clusters that this one was restored from, should they run again, that it has taken
+    /// their place.
+    ///
+    /// # Errors
+    /// The store does not answer, or refuses.
+    pub async fn announce_replacement(&self, ancestors: &[ClusterId]) -> io::Result<()> {
+        if ancestors.is_empty() {
+            return Ok(());
+        }
+        let lines: Vec<String> = ancestors.iter().map(ToString::to_string).collect();
+        let written = self.objects.put(&self.key(REPLACED), lines.join("\n").into()).await;
+        written.map(drop).map_err(|error| self.explain(error))
+    }
+
+    /// Whether a cluster that was restored from this one has taken the folder over. A store that
+    /// does not answer proves nothing.
+    pub async fn is_replaced(&self) -> bool {
+        let Ok(Ownership::Foreign(_)) = self.ownership().await else { return false };
+        let read = async { self.objects.get(&self.key(REPLACED)).await?.bytes().await };
+        let (Ok(ancestors), Some(own)) = (read.await, self.own_id()) else { return false };
+        String::from_utf8_lossy(&ancestors).lines().any(|line| line.parse() == Ok(own))
+    }
+
     /// Checks that this cluster may delete in the folder. The stamp is read each time, because
     /// another cluster may have taken it over.
     ///
@@ -231,5 +256,18 @@ mod tests {
         assert!(!deletes(&old).await);
         let refusal = old.check_deletable().await.unwrap_err().to_string();
         assert!(refusal.starts_with("s3://media/chat/.stoa-cluster names the cluster 0202"));
+    }
+
+    #[tokio::test]
+    async fn only_an_ancestor_is_replaced_by_a_take_over_and_only_until_it_takes_over_again() {
+        let [_, old, restored] = users();
+        restored.take_over().await.unwrap();
+        restored.announce_replacement(&[ClusterId([9; 16])]).await.unwrap();
+        assert!(!old.is_replaced().await);
+
+        restored.announce_replacement(&[ClusterId([9; 16]), ClusterId([1; 16])]).await.unwrap();
+        assert!(old.is_replaced().await && !restored.is_replaced().await);
+        old.take_over().await.unwrap();
+        assert!(!old.is_replaced().await);
     }
 }
