@@ -97,6 +97,13 @@ pub fn verify_id_token(
     Ok(claims)
 }
 
+/// The claims of an ID token that has come with a refresh, which has no nonce of its own (section
+/// 12.2). `None`: it is not the provider's, or is about somebody else.
+pub(crate) fn of_refreshed_id_token(token: &str, keys: &[Value], subject: &str) -> Option<Claims> {
+    let claims = in_standard_form(verify_signature(token, keys).ok()?);
+    (text(&claims, "sub") == Some(subject)).then_some(claims)
+}
+
 fn verify_signature(token: &str, keys: &[Value]) -> Result<Claims, &'static str> {
     let header = jsonwebtoken::decode_header(token).map_err(|_| "is no signed JWT")?;
     // Anybody could sign with a key that the provider has published.

@@ -16,6 +16,9 @@ mod ticket;
 
 pub use self::{
     claims::{Claims, Expected, Identity, verify_id_token},
-    provider::{Provider, Redeemed, Refreshed, Registration, secure_url, withheld_groups},
+    provider::{
+        CurrentClaims, FreshTokens, Provider, Redeemed, Refreshed, Registration, secure_url,
+        withheld_groups,
+    },
     ticket::{Purpose, Ticket},
 };

@@ -84,9 +84,25 @@ pub enum Refreshed {
     Granted {
         /// The one to present next time.
         refresh_token: String,
+        /// What [`Provider::current_claims`] reads.
+        tokens: FreshTokens,
     },
     /// The person is disabled or deleted, or the grant has ended in another way.
     Refused,
+}
+
+/// The tokens of a refresh, which tell what the provider says of the person today.
+pub struct FreshTokens {
+    id_token: Option<String>,
+    access_token: String,
+}
+
+/// What a provider says of a person who signed in earlier.
+pub struct CurrentClaims {
+    /// At least the subject.
+    pub claims: Claims,
+    /// Whether they come from all sources that a sign-in has, so that a missing claim is a fact.
+    pub is_complete: bool,
 }
 
 /// A configured provider.
@@ -233,8 +249,7 @@ impl Provider {
         Ok(Redeemed { claims, user_info_failure, refresh_token })
     }
 
-    /// Asks whether a person's grant still holds (RFC 6749 section 6). The answer need not have an
-    /// ID token (OpenID Connect Core 1.0 section 12.2), so no claims are read.
+    /// Asks whether a person's grant still holds (RFC 6749 section 6).
     ///
     /// # Errors
     /// The provider is down, or objects to something other than the grant.
@@ -247,14 +262,46 @@ impl Provider {
             }
             answer => answer?,
         };
-        if answer.get("access_token").is_none() {
+        let text = |name: &str| answer.get(name).and_then(Value::as_str).map(str::to_owned);
+        let Some(access_token) = text("access_token") else {
             return Err(failure("token endpoint sent no access token"));
-        }
+        };
         PROVIDER_FAILING.clear("");
 
-        let rotated = answer.get("refresh_token").and_then(Value::as_str);
-        let refresh_token = rotated.filter(|next| can_be_kept(next)).map_or(token, str::to_owned);
-        Ok(Refreshed::Granted { refresh_token })
+        let refresh_token = text("refresh_token").filter(|next| can_be_kept(next)).unwrap_or(token);
+        let tokens = FreshTokens { id_token: text("id_token"), access_token };
+        Ok(Refreshed::Granted { refresh_token, tokens })
+    }
+
+    /// Reads the claims of a person whose grant was just refreshed. That answer need not have an ID
+    /// token (OpenID Connect Core 1.0 section 12.2). What fails to be read is left out.
+    pub async fn current_claims(&self, tokens: &FreshTokens, subject: &str) -> CurrentClaims {
+        let mut claims = Claims::from_iter([("sub".to_owned(), Value::from(subject))]);
+        let Ok(metadata) = self.discover().await else {
+            return CurrentClaims { claims, is_complete: false };
+        };
+
+        let mut is_complete = false;
+        if let Some(token) = &tokens.id_token
+            && let Ok(url) = endpoint(&metadata.jwks_uri)
+            && let Ok(key_set) = self.fetch::<KeySet>("key set", self.client.get(url)).await
+            && let Some(verified) = claims::of_refreshed_id_token(token, &key_set.keys, subject)
+        {
+            claims = verified;
+            is_complete = true;
+        }
+        if let Some(url) = &metadata.userinfo_endpoint {
+            match self.user_info(url, &tokens.access_token).await {
+                Ok(user_info) => claims::add_user_info(&mut claims, user_info),
+                Err(_) => is_complete = false,
+            }
+        }
+        CurrentClaims { claims, is_complete }
+    }
+
+    async fn user_info(&self, url: &str, access_token: &str) -> Result<Claims, Error> {
+        let request = self.client.get(endpoint(url)?).bearer_auth(access_token);
+        self.fetch("UserInfo endpoint", request).await
     }
 
     /// `None` if no refresh token is wanted, or the provider offers none that lasts.

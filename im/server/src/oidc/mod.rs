@@ -50,17 +50,21 @@ impl OidcLogins {
         secrets: Secrets,
     ) -> Result<Self, reqwest::Error> {
         let provider = config.registration().map(Provider::new).transpose()?.map(Arc::new);
-        let rechecker = provider.clone().filter(|_| config.offline_access).map(|provider| {
-            let client = format!("{} {}", config.issuer, config.client_id);
-            Rechecker { chat: chat.clone(), provider, client, secrets: Reloadable::new(secrets) }
-        });
+        let reloadable = Reloadable::new(config.clone());
+        let rechecker =
+            provider.clone().filter(|_| config.offline_access).map(|provider| Rechecker {
+                chat: chat.clone(),
+                provider,
+                client: format!("{} {}", config.issuer, config.client_id),
+                config: reloadable.clone(),
+                secrets: Reloadable::new(secrets),
+            });
         let (stop, stopped) = watch::channel(());
         if let Some(rechecker) = &rechecker {
             spawn::task(rechecker.clone().run(stopped));
         }
 
-        let config = Reloadable::new(config.clone());
-        Ok(Self { chat: chat.clone(), provider, config, rechecker, stop })
+        Ok(Self { chat: chat.clone(), provider, config: reloadable, rechecker, stop })
     }
 
     /// Replaces the secrets that seal refresh tokens.

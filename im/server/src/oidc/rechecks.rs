@@ -9,15 +9,16 @@ use conditions::Condition;
 use futures_util::future::join_all;
 use platform_auth::{Reloadable, secret::Secrets};
 use platform_http::Error;
-use platform_oidc::{Provider, Refreshed};
+use platform_oidc::{Claims, CurrentClaims, FreshTokens, Identity, Provider, Refreshed};
 use proto::{im::UserId, level::Rule, time::LogTime};
 use state_chat::ChatRows;
 use state_chat_services::oidc_bindings::{
-    OidcBindings, OidcCommand,
+    self, OidcBindings, OidcCommand,
     rechecks::{self, Recheck, RecheckStep},
 };
 use tokio::sync::watch;
 
+use super::AccountOidcConfig;
 use crate::Chat;
 
 const LOOK_EVERY: Duration = Duration::from_mins(1);
@@ -35,6 +36,14 @@ const LOGINS_UNCHECKED: Condition = Condition::new(
     "/docs/chat/oidc.html#lock-out-a-person-who-has-left",
 );
 
+/// Whether the configuration still admits a person whose grant the provider has refreshed.
+enum Admission {
+    Confirmed,
+    Lost,
+    /// The claims that would decide it could not be read.
+    Unknown,
+}
+
 /// Keeps and presents the provider's refresh tokens. Cheap to clone.
 #[derive(Clone)]
 pub(super) struct Rechecker {
@@ -42,6 +51,8 @@ pub(super) struct Rechecker {
     pub(super) provider: Arc<Provider>,
     /// The issuer and the client's id.
     pub(super) client: String,
+    /// Says who is admitted.
+    pub(super) config: Reloadable<AccountOidcConfig>,
     pub(super) secrets: Reloadable<Secrets>,
 }
 
@@ -118,26 +129,68 @@ impl Rechecker {
         token: String,
         since: LogTime,
     ) -> Result<RecheckStep, Error> {
-        match self.provider.refresh(token).await {
-            Ok(Refreshed::Granted { refresh_token }) => {
-                let sealed_token = Some(self.seal(user, &refresh_token)?);
-                Ok(RecheckStep::Renew { since, sealed_token })
-            }
-            Ok(Refreshed::Refused) => {
-                tracing::info!(%user, "the identity provider has refused; the logins end");
-                Ok(RecheckStep::Refuse { since })
-            }
+        let (refresh_token, tokens) = match self.provider.refresh(token).await {
+            Ok(Refreshed::Granted { refresh_token, tokens }) => (refresh_token, tokens),
+            Ok(Refreshed::Refused) => return Ok(refuse(user, since, "has refused the person")),
             Err(failure) => {
-                let log = &self.chat.shared.log;
-                let id = user.clone();
-                let confirmed_at = log.read(move |rows| rechecks::confirmed_at(rows, &id)).await?;
-                if confirmed_at.is_none_or(|at| log.log_time() < at + UNCONFIRMED_FOR_MAX) {
-                    return Err(failure);
+                if self.is_unconfirmed_too_long(user).await? {
+                    return Ok(refuse(user, since, "has failed for too long"));
                 }
-                tracing::info!(%user, "the identity provider has failed too long; the logins end");
-                Ok(RecheckStep::Refuse { since })
+                return Err(failure);
+            }
+        };
+
+        let sealed_token = self.seal(user, &refresh_token)?;
+        let log = &self.chat.shared.log;
+        match self.admission(user, &tokens).await? {
+            Admission::Lost => Ok(refuse(user, since, "gives no claim that chat.oidc admits")),
+            Admission::Unknown if log.level().has(Rule::OidcConfirmations) => {
+                // Some providers never repeat the claims. A login there lasts like an unchecked
+                // one.
+                let is_recent = log.log_time() < since + self.chat.oidc_lifetime(false);
+                if is_recent || !self.is_unconfirmed_too_long(user).await? {
+                    return Ok(RecheckStep::RenewUnconfirmed { since, sealed_token });
+                }
+                Ok(refuse(user, since, "has not repeated the claims for too long"))
+            }
+            Admission::Confirmed | Admission::Unknown => {
+                Ok(RecheckStep::Renew { since, sealed_token: Some(sealed_token) })
             }
         }
+    }
+
+    async fn is_unconfirmed_too_long(&self, user: &UserId) -> Result<bool, Error> {
+        let log = &self.chat.shared.log;
+        let id = user.clone();
+        let confirmed_at = log.read(move |rows| rechecks::confirmed_at(rows, &id)).await?;
+        Ok(confirmed_at.is_some_and(|at| at + UNCONFIRMED_FOR_MAX <= log.log_time()))
+    }
+
+    /// Holds the person's claims of today against the configuration.
+    async fn admission(&self, user: &UserId, tokens: &FreshTokens) -> Result<Admission, Error> {
+        let id = user.clone();
+        let binding = self.chat.shared.log.read(move |rows| oidc_bindings::of_user(rows, &id));
+        let Some(subject) = binding.await?.map(|binding| binding.person.subject) else {
+            return Ok(Admission::Lost);
+        };
+
+        let config = self.config.get();
+        let subject_alone = Claims::from_iter([("sub".to_owned(), subject.as_str().into())]);
+        if config.admits(&Identity::read(&subject_alone, &config.groups_claim)) {
+            return Ok(Admission::Confirmed);
+        }
+
+        let CurrentClaims { claims, is_complete } =
+            self.provider.current_claims(tokens, &subject).await;
+        let identity = Identity::read(&claims, &config.groups_claim);
+        let has_withheld_groups = identity.has_withheld_groups && !config.groups.is_empty();
+        Ok(if config.admits(&identity) {
+            Admission::Confirmed
+        } else if is_complete && !has_withheld_groups {
+            Admission::Lost
+        } else {
+            Admission::Unknown
+        })
     }
 
     async fn submit(&self, user: &UserId, step: RecheckStep) -> Result<(), Error> {
@@ -158,4 +211,10 @@ impl Rechecker {
     fn purpose(&self, user: &UserId) -> String {
         format!("oidc refresh token {} {user}", self.client)
     }
+}
+
+/// The step that ends a person's logins. `cause` says what the provider has done.
+fn refuse(user: &UserId, since: LogTime, cause: &str) -> RecheckStep {
+    tracing::info!(%user, "the identity provider {cause}; the logins end");
+    RecheckStep::Refuse { since }
 }

@@ -230,6 +230,74 @@ fn a_provider_refuses_a_person_in_several_words_but_not_by_refusing_the_client()
 }
 
 #[test]
+fn a_login_ends_when_its_person_loses_the_group_that_admitted_them() {
+    simulate(async |world| {
+        let provider = offline_provider().await;
+        let node = world.node(admitting(&provider, json!({ "groups": ["staff"] }))).await;
+        let member = json!({ "sub": "7", "groups": ["staff"] });
+        let mut tokens = log_in(&provider, &node, member.clone()).await["tokens"].take();
+
+        provider.refresh_with(&member);
+        skip(Duration::from_hours(48)).await;
+        next_hour().await;
+        assert_eq!(renew(&node, &mut tokens).await, 200);
+
+        let mut tokens = log_in(&provider, &node, member).await["tokens"].take();
+        provider.refresh_with(&json!({ "sub": "7", "groups": ["alumni"] }));
+        next_hour().await;
+        assert_eq!(renew(&node, &mut tokens).await, 401);
+    });
+}
+
+#[test]
+fn a_login_by_a_group_ends_after_twelve_hours_if_rechecks_do_not_tell_the_groups() {
+    for refreshed in [
+        None,
+        Some(json!({ "sub": "7", "hasgroups": true })),
+        Some(json!({ "sub": "somebody else", "groups": ["staff"] })),
+    ] {
+        simulate(async move |world| {
+            let provider = offline_provider().await;
+            let node = world.node(admitting(&provider, json!({ "groups": ["staff"] }))).await;
+            let member = json!({ "sub": "7", "groups": ["staff"] });
+            let mut tokens = log_in(&provider, &node, member).await["tokens"].take();
+            if let Some(claims) = &refreshed {
+                provider.refresh_with(claims);
+            }
+
+            skip(Duration::from_hours(10)).await;
+            next_hour().await;
+            assert_eq!(renew(&node, &mut tokens).await, 200, "{refreshed:?}");
+            next_hour().await;
+            assert_eq!(renew(&node, &mut tokens).await, 401, "{refreshed:?}");
+        });
+    }
+}
+
+#[test]
+fn an_old_login_outlasts_rechecks_without_claims_until_twelve_hours_after_the_last_with_them() {
+    simulate(async |world| {
+        let provider = offline_provider().await;
+        let node = world.node(admitting(&provider, json!({ "groups": ["staff"] }))).await;
+        let member = json!({ "sub": "7", "groups": ["staff"] });
+        let mut tokens = log_in(&provider, &node, member.clone()).await["tokens"].take();
+        provider.refresh_with(&member);
+        skip(Duration::from_hours(48)).await;
+        next_hour().await;
+
+        // Without its keys, the provider's ID tokens cannot be read.
+        provider.grants.lock().extras.insert("keys", json!([]));
+        next_hour().await;
+        assert_eq!(renew(&node, &mut tokens).await, 200);
+        skip(Duration::from_hours(9)).await;
+        next_hour().await;
+        assert_eq!(renew(&node, &mut tokens).await, 200);
+        next_hour().await;
+        assert_eq!(renew(&node, &mut tokens).await, 401);
+    });
+}
+
+#[test]
 fn a_refusal_spares_the_owners_meeting_which_a_revocation_ends() {
     simulate(async |world| {
         let provider = offline_provider().await;

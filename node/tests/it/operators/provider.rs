@@ -31,6 +31,8 @@ pub(super) struct Grants {
     /// The `error` for a token that it does not accept, instead of `invalid_grant`.
     pub(super) refusal: Option<&'static str>,
     pub(super) issued: usize,
+    /// The ID token that comes with a refresh.
+    id_token: Option<String>,
 }
 
 impl Grants {
@@ -50,7 +52,10 @@ impl Grants {
             return Answer::with((StatusCode::BAD_REQUEST, refusal).into_response());
         };
         self.valid.remove(place);
-        Answer::json(json!({ "access_token": "unused", "refresh_token": self.issue() }))
+        let next = self.issue();
+        Answer::json(
+            json!({ "access_token": "unused", "refresh_token": next, "id_token": self.id_token }),
+        )
     }
 }
 
@@ -95,6 +100,12 @@ impl Provider {
         let oidc =
             json!({ "issuer": issuer, "client_id": "stoa", "groups": groups, "users": users });
         json!({ "operators": { "oidc": oidc } })
+    }
+
+    /// From now on, each refresh brings an ID token with these claims.
+    pub(super) fn refresh_with(&self, claims: &Value) {
+        let token = jsonwebtoken::encode(&Header::new(Algorithm::ES256), claims, &self.key);
+        self.grants.lock().id_token = Some(token.unwrap());
     }
 
     pub(super) fn issuer(&self) -> &str {

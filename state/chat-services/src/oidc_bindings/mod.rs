@@ -91,6 +91,9 @@ impl Domain for OidcBindings {
     fn level(command: &OidcCommand) -> Level {
         match command {
             OidcCommand::LogIn { .. } => Rule::ChatOidc.level(),
+            OidcCommand::Recheck { step: RecheckStep::RenewUnconfirmed { .. }, .. } => {
+                Rule::OidcConfirmations.level()
+            }
             OidcCommand::Recheck { .. } => Rule::OidcRechecks.level(),
         }
     }

@@ -57,6 +57,8 @@ pub enum RecheckStep {
     Refuse { since: LogTime },
     /// The logins have ended in another way.
     Forget { since: LogTime },
+    /// As [`Self::Renew`], but the provider has left open whether the person is still admitted.
+    RenewUnconfirmed { since: LogTime, sealed_token: Vec<u8> },
 }
 
 /// At most `limit` accounts whose recheck is due.
@@ -104,6 +106,11 @@ pub(super) fn apply(
         }
         (RecheckStep::Renew { since, sealed_token }, Some(stored)) if stored.since == since => {
             Some(Recheck { sealed_token, since, due_at })
+        }
+        (RecheckStep::RenewUnconfirmed { since, sealed_token }, Some(stored))
+            if stored.since == since =>
+        {
+            Some(Recheck { sealed_token: Some(sealed_token), since, due_at })
         }
         (RecheckStep::Refuse { since }, Some(stored)) if stored.since == since => {
             expire_logins(tx, user)?;
