@@ -126,6 +126,13 @@ scenario("a collector that refuses is logged once, and one that hangs holds up n
   assert.equal(logged("hush") + logged("panicked"), 0);
 });
 
+scenario("the log says why a collector cannot be reached", {}, async ({ room, later }) => {
+  const { collector, node } = await start(later);
+  await collector.close();
+  const failure = () => node.log.find((line) => line.includes("trace export failed"));
+  assert.match(await until("a failed export", () => createRoom(node, room).then(failure)), /Connection refused/);
+});
+
 scenario("without an endpoint there is no span, whatever callers ask", {}, async ({ room, later }) => {
   const { node } = await start(later, () => ({ STOA_OTLP__ENDPOINT: "" }));
   await createRoom(node, room, caller().headers);

@@ -1,7 +1,10 @@
 //! The export pipeline: sampler, bounded queue, and OTLP over HTTP from a thread of the SDK.
 
 use std::{
-    sync::atomic::{AtomicBool, Ordering},
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 
@@ -18,6 +21,7 @@ use opentelemetry_sdk::{
         BatchConfigBuilder, BatchSpanProcessor, Sampler, SdkTracerProvider, SpanData, SpanExporter,
     },
 };
+use parking_lot::Mutex;
 use reqwest::Url;
 use tokio::runtime::Handle;
 
@@ -68,13 +72,20 @@ impl Exporter {
     pub fn start(config: &Config, version: &str, node: u16) -> Result<Option<Self>, StartError> {
         let Some(url) = config.url() else { return Ok(None) };
         let client = platform_outbound::client_builder().timeout(REQUEST_MAX);
-        let collector = Collector { url, client: client.build()?, runtime: Handle::current() };
+        let cause = LatestCause::default();
+        let collector = Collector {
+            url,
+            client: client.build()?,
+            runtime: Handle::current(),
+            cause: Arc::clone(&cause),
+        };
         let otlp = opentelemetry_otlp::SpanExporter::builder().with_http();
         let otlp = otlp.with_http_client(collector).build()?;
-        let batches = BatchSpanProcessor::builder(Monitored { otlp, is_failing: false.into() })
-            .with_batch_config(
-                BatchConfigBuilder::default().with_max_queue_size(QUEUE_MAX).build(),
-            );
+        let batches =
+            BatchSpanProcessor::builder(Monitored { otlp, is_failing: false.into(), cause })
+                .with_batch_config(
+                    BatchConfigBuilder::default().with_max_queue_size(QUEUE_MAX).build(),
+                );
         let resource = Resource::builder()
             .with_service_name(config.service_name.clone())
             .with_attribute(KeyValue::new("service.version", version.to_owned()))
@@ -99,28 +110,32 @@ impl Drop for Exporter {
     }
 }
 
+/// Why the latest request got no answer. The SDK's own error does not say.
+type LatestCause = Arc<Mutex<Option<String>>>;
+
 /// Counts exported spans, and logs the start and the end of an outage.
 #[derive(Debug)]
 struct Monitored {
     otlp: opentelemetry_otlp::SpanExporter,
     is_failing: AtomicBool,
+    cause: LatestCause,
 }
 
 impl SpanExporter for Monitored {
     async fn export(&self, batch: Vec<SpanData>) -> OTelSdkResult {
         let spans = batch.len() as u64;
         let result = self.otlp.export(batch).await;
-        EXPORT_FAILING.set(
-            "",
-            result.as_ref().err().map(|error| format!("Traces are not exported: {error}")),
-        );
-        match (&result, self.is_failing.swap(result.is_err(), Ordering::Relaxed)) {
-            (Err(error), false) => {
+        let cause = self.cause.lock().take();
+        let error = result.as_ref().err().map(|error| cause.unwrap_or_else(|| error.to_string()));
+        EXPORT_FAILING
+            .set("", error.as_ref().map(|error| format!("Traces are not exported: {error}")));
+        match (error, self.is_failing.swap(result.is_err(), Ordering::Relaxed)) {
+            (Some(error), false) => {
                 // Finding: tracesFailing.
                 tracing::warn!(%error, "trace export failed; otlp.endpoint must accept OTLP/HTTP");
             }
-            (Ok(()), true) => tracing::info!("trace export resumed"),
-            (Err(_), true) | (Ok(()), false) => {}
+            (None, true) => tracing::info!("trace export resumed"),
+            (Some(_), true) | (None, false) => {}
         }
         result.inspect(|()| metrics::counter!("stoa_trace_spans_exported_total").increment(spans))
     }
@@ -137,6 +152,7 @@ struct Collector {
     url: Url,
     client: reqwest::Client,
     runtime: Handle,
+    cause: LatestCause,
 }
 
 #[async_trait::async_trait]
@@ -145,7 +161,9 @@ impl HttpClient for Collector {
         let (head, body) = request.into_parts();
         let request = self.client.post(self.url.clone()).headers(head.headers).body(body);
         let sent = self.runtime.spawn(async move { request.send().await }).await?;
+        let sent = sent.map_err(platform_outbound::root_cause);
+        *self.cause.lock() = sent.as_ref().err().cloned();
         // Status and `Retry-After` decide what happens next; the body is not read.
-        Ok(Response::from(sent.map_err(reqwest::Error::without_url)?).map(|_| Bytes::new()))
+        Ok(Response::from(sent?).map(|_| Bytes::new()))
     }
 }
