@@ -9,6 +9,7 @@
 //! how a call begins; `dial_in` the PINs of meetings; `member` its participant, and `rpc` the
 //! methods of that; `ending` why it ends; `workers` the processes that decode; `party` who is at
 //! its far end, and `decisions` what hosts have decided about them; `ports` its port for RTP;
+//! `hold_mute` how a hold is shown;
 //! `credentials` what answers its carrier's challenges; `attributes` those that only the node sets;
 //! `prompts` what a caller hears before the room; `rule_egress` a rule's recording; `resolver`
 //! where a request goes, and `authorities` whom TLS trusts there; `traces` the kept messages;
@@ -29,6 +30,7 @@ mod dial_in;
 mod dispatch;
 mod ending;
 mod findings;
+mod hold_mute;
 mod inbound;
 mod inbox;
 mod line;

@@ -12,7 +12,7 @@ use platform_http::Error;
 use prost::Message as _;
 use proto::{
     grant::{Grant, ParticipantKind, Permission},
-    id::{Identity, ParticipantSid, RoomName, TrackSid},
+    id::{Identity, ParticipantSid, RoomName},
     media::{Codec, Delivery, MediaKind, Source},
     room::{Device, LeaveReason, Participant, Publication, RoomSettings},
 };
@@ -28,6 +28,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use crate::{
     call::{PhoneCall, STATUS},
     ending::Ending,
+    hold_mute::HoldMute,
     service::count_dropped,
 };
 
@@ -60,10 +61,7 @@ pub(crate) struct Member {
     is_listening: bool,
     is_publishing: bool,
     is_on_hold: bool,
-    /// The track that was muted for a hold, and by nobody else.
-    muted_for_hold: Option<TrackSid>,
-    /// The track that the end of a hold has unmuted, until that is seen or a moderator mutes it.
-    unmuting: Option<TrackSid>,
+    hold_mute: HoldMute,
 }
 
 /// What the room has for a call.
@@ -140,8 +138,7 @@ impl PhoneCall {
             is_listening: false,
             is_publishing: false,
             is_on_hold: false,
-            muted_for_hold: None,
-            unmuting: None,
+            hold_mute: HoldMute::default(),
         });
         // Agents ask for the headers while the call still rings.
         self.tap_room().await;
@@ -248,9 +245,8 @@ impl PhoneCall {
                 return Err(Ending::of_room(leave.reason));
             }
             SessionEvent::OwnParticipant(own) => {
-                member
-                    .unmuting
-                    .take_if(|track| own.publications.get(track).is_some_and(|it| !it.muted));
+                let tracks = &own.publications;
+                member.hold_mute.observe(|track| tracks.get(track).is_some_and(|it| !it.muted));
                 member.attributes = own.attributes;
                 if member.name != own.name {
                     member.name = own.name;
@@ -259,9 +255,10 @@ impl PhoneCall {
                 }
             }
             // What a moderator has decided outlasts the hold.
-            SessionEvent::Muted { .. } => {
-                member.muted_for_hold = None;
-                member.unmuting = None;
+            SessionEvent::Muted { muted, .. } => {
+                if let Some(track) = member.hold_mute.yield_to_moderator(muted) {
+                    self.tell_room(SessionMessage::Mute { track, muted }).await;
+                }
             }
             SessionEvent::Moved(moved) => {
                 member.sid = moved.participant.sid;
@@ -364,12 +361,9 @@ impl PhoneCall {
         member.is_on_hold = is_on_hold;
         let track = if is_on_hold {
             let audible = tracks.into_values().find(|it| !it.muted).map(|it| it.sid);
-            let unmuting = member.unmuting.take();
-            member.muted_for_hold = audible.or(unmuting);
-            member.muted_for_hold.clone()
+            member.hold_mute.begin(audible)
         } else {
-            member.unmuting = member.muted_for_hold.take();
-            member.unmuting.clone()
+            member.hold_mute.end()
         };
         if let Some(track) = track {
             self.tell_room(SessionMessage::Mute { track, muted: is_on_hold }).await;
