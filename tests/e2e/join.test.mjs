@@ -6,7 +6,7 @@ import { chown, copyFile, mkdir, readdir, rm, stat, writeFile } from "node:fs/pr
 import { join } from "node:path";
 
 import { chatToken, ok } from "../harness/chat.mjs";
-import { stoa } from "../harness/cluster.mjs";
+import { Cluster, stoa } from "../harness/cluster.mjs";
 import { JoiningCluster, loseDisk, meshAddress, rooms, unready } from "../harness/join.mjs";
 import { scenario } from "../harness/scenario.mjs";
 import { adminToken } from "../harness/token.mjs";
@@ -57,6 +57,7 @@ scenario("a running single node grows to three by tokens, though a joiner dies h
   const withoutPeers = async () => (await cluster.status(third)).match(/Nodes? [^:]+(?=: Without cluster\.peers)/g);
   assert.deepEqual(await until("a warning of that", withoutPeers), ["Node 1"]);
   await loseDisk(first);
+  await until("the others to miss it", async () => /node 1 is not reached/i.test(await cluster.status(third)));
   await refused(first, /has called it as a member, so it founds no cluster/);
   await until("a write to the real cluster", () => rooms(second).createRoom({ name: "kept" }));
 
@@ -150,6 +151,15 @@ scenario("a first node with a shorter list of peers founds nothing while a later
 
   await loseDisk(first);
   await refused(first, new RegExp(`the node at ${meshAddress(added)} has called it as a member`));
+});
+
+scenario("a first node with an offline CA that has lost its data leaves service when its peer returns", {}, async ({ later }) => {
+  const cluster = later(await Cluster.start(2));
+  const [first, second] = cluster.all;
+  await Promise.all([loseDisk(first), second.end()]);
+  await first.spawn();
+  await second.spawn(false);
+  await unready(first, /started without data while another cluster called it/);
 });
 
 scenario("the CA's key of a removed node makes no certificate that passes for a member's", {}, async ({ later }) => {

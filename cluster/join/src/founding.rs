@@ -4,7 +4,9 @@
 use std::{fs, io, time::Duration};
 
 use anyhow::{Context as _, bail};
-use cluster_raft::EMPTY_FOUNDER_FILE;
+use cluster_raft::{ClusterHandle, EMPTY_FOUNDER_FILE};
+use mesh::{LinkConflict, Transport as _};
+use tokio::time::sleep;
 
 use crate::settings::Local;
 
@@ -13,6 +15,9 @@ const PATIENCE: Duration = Duration::from_millis(250);
 /// The wait of a node with a shared secret. It does not listen after the founding, so it waits for
 /// the calls of programs that do not knock, too.
 const PATIENCE_WITH_SECRET: Duration = Duration::from_millis(1_500);
+/// A founder with the operator's certificate looks for its old peers so often, for two minutes.
+const LOOK_EVERY: Duration = Duration::from_millis(250);
+const LOOKS: u32 = 480;
 
 /// Refuses to found a cluster if a member of another calls this node, or did at an earlier start.
 /// The members may be down by then, so the node keeps a file that says so.
@@ -50,5 +55,24 @@ pub fn forget_calls(local: &Local) -> anyhow::Result<()> {
     match fs::remove_file(&marker) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         removed => removed.with_context(|| format!("deleting {}", marker.display())),
+    }
+}
+
+/// Takes a new founder with the operator's certificate out of service if a node of the same CA and
+/// of another cluster calls it. Such a founder has open links, so no watch of its port sees that.
+pub(crate) async fn watch_for_old_peers(cluster: ClusterHandle) {
+    let Some(quic) = cluster.quic() else { return };
+    for _ in 0..LOOKS {
+        if cluster.members().len() > 1 {
+            return;
+        }
+        for conflict in quic.conflicts() {
+            if let LinkConflict::OtherCluster { address, .. } = conflict {
+                let cluster = cluster.clone();
+                let _stops = spawn::blocking(move || cluster.on_called_as_member(address)).await;
+                return;
+            }
+        }
+        sleep(LOOK_EVERY).await;
     }
 }

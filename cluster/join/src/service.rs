@@ -18,7 +18,7 @@ use crate::{
     admission::{self, Registrar, Responder},
     credential::{SharedSecret, sha256},
     dead_voters::DeadVoterWatch,
-    identity,
+    founding, identity,
     identity_check::{self, IdentityFiles, LOST_IDENTITY_REMEDY},
     pinning, promotion,
     settings::{Local, Settings},
@@ -111,6 +111,10 @@ impl JoinService {
         spawn::task(succession::answer_predecessors(self.cluster.clone(), self.log.clone()));
         spawn::task(succession::look_for_successor(self.cluster.clone()));
         if quic.address().is_some() {
+            let settings = &self.local.settings;
+            if self.is_new && settings.certificates().is_some() && !settings.join {
+                spawn::task(founding::watch_for_old_peers(self.cluster.clone()));
+            }
             return;
         }
 

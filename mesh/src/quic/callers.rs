@@ -28,15 +28,15 @@ use crate::{clock, conflict::LinkConflict};
 /// The port is closed when nobody has called for this long. Members dial twice a second, but a
 /// stale ARP entry keeps them from a replaced machine for up to a minute.
 const QUIET_AFTER: Duration = Duration::from_mins(2);
-/// A member that has knocked calls again within this time, also if a packet is lost.
-const CALLS_WITHIN: Duration = Duration::from_secs(4);
+/// A member calls within this time, also if its old link must time out first.
+const CALLS_WITHIN: Duration = Duration::from_secs(5);
 /// Too short for a QUIC packet, so a running node drops it.
 const KNOCK: &[u8] = b"stoa?";
 const KNOCKS_PER_ROUND: u32 = 5;
 /// Calls that are identified at once before the founding.
 const CALLS_MAX: usize = 64;
-/// A client pads its first datagram to this size (RFC 9000, 14.1).
-const INITIAL_BYTES_MIN: usize = 1200;
+/// The part of a datagram that shows whether it begins a join.
+const HEADER_BYTES: usize = 32;
 
 /// The first member of any cluster that calls at `address`. It returns after `patience` if nobody
 /// knocks, and at once if another program has the port. The port is free again afterwards.
@@ -53,17 +53,16 @@ pub async fn listen_for_members(address: SocketAddr, patience: Duration) -> Opti
     caller.ok().flatten()
 }
 
-/// Waits for a knock or for the beginning of a link, which is all that older programs send.
+/// Waits for a datagram that does not begin a join. Older programs do not knock, and neither does a
+/// member whose link to this node's last process has not timed out yet.
 async fn until_knock(socket: &tokio::net::UdpSocket) {
-    let mut datagram = [0; INITIAL_BYTES_MIN];
-    while let Ok(length) = socket.recv(&mut datagram).await {
-        // A long header of the type Initial, and version 1 (RFC 9000, 17.2.2).
-        let is_initial = matches!(datagram, [first, 0, 0, 0, 1, ..] if first & 0xb0 == 0x80);
-        // The destination's connection id follows the version and its own length.
-        let is_link = is_initial && length == INITIAL_BYTES_MIN && !join::is_marked(&datagram[6..]);
-        if is_link || datagram.get(..length) == Some(KNOCK) {
+    let mut datagram = [0; HEADER_BYTES];
+    while socket.recv(&mut datagram).await.is_ok() {
+        // The connection id follows the flags, the version and its own length (RFC 9000, 17.2).
+        if !join::is_marked(&datagram[6..]) {
             return;
         }
+        datagram.fill(0);
     }
 }
 
