@@ -9,14 +9,14 @@ use serde_json::{Value, to_value};
 use super::Config;
 
 /// The keys that name such a file or folder. The entries of `keys_file` are compared as `keys`.
-const KEYS: [&str; 9] = [
+/// The carriers of `sms` are a list, and each compares its own file.
+const KEYS: [&str; 8] = [
     "cluster.certificates",
     "cluster.secret_file",
     "push.apns.key_file",
     "push.ca_file",
     "push.fcm.service_account_file",
     "sip.ca_file",
-    "sms.carriers.ca_file",
     "tls.certificate",
     "tls.key",
 ];

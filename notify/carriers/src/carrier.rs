@@ -18,6 +18,8 @@ use crate::{
 #[derive(Clone)]
 pub struct Carrier {
     config: Arc<CarrierConfig>,
+    /// What `ca_file` held when the carrier was made.
+    authorities: Arc<[u8]>,
     protocol: Protocol,
     transport: Transport,
 }
@@ -35,6 +37,8 @@ impl Carrier {
     /// Names the carrier, the key and the cause.
     pub fn new(config: &CarrierConfig) -> Result<Self, ConfigError> {
         let protocol = check_common(config)?;
+        // The transport reports a file that it cannot read.
+        let authorities = std::fs::read(&config.ca_file).unwrap_or_default().into();
         let socket = |codec: Arc<dyn Codec>, scheme, port| {
             Endpoint::new(config, scheme, port).map(|endpoint| Transport::Socket(codec, endpoint))
         };
@@ -46,7 +50,7 @@ impl Carrier {
                 Transport::Http(Arc::new(Api::new(config)?), link::http_client(config)?)
             }
         };
-        Ok(Self { config: Arc::new(config.clone()), protocol, transport })
+        Ok(Self { config: Arc::new(config.clone()), authorities, protocol, transport })
     }
 
     /// Its name.
@@ -61,7 +65,13 @@ impl Carrier {
         self.protocol
     }
 
-    /// What it was made from, to tell whether a reload changes it.
+    /// Its settings and the contents of its `ca_file`, to tell whether a reload changes it.
+    #[must_use]
+    pub fn sources(&self) -> (&CarrierConfig, &[u8]) {
+        (&self.config, &self.authorities)
+    }
+
+    /// Its settings.
     #[must_use]
     pub fn config(&self) -> &CarrierConfig {
         &self.config
@@ -207,4 +217,34 @@ fn check_voice(config: &CarrierConfig, protocol: Protocol) -> Result<(), ConfigE
         )?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Carrier, CarrierConfig, Protocol};
+
+    #[test]
+    fn a_replaced_ca_file_makes_another_carrier() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("ca.pem");
+        let config = CarrierConfig {
+            name: "smsc".into(),
+            protocol: Some(Protocol::Smpp),
+            url: "smpps://smsc.test:3550".into(),
+            username: "stoa".into(),
+            password: "secret".into(),
+            sender: "Stoa".into(),
+            ca_file: file.display().to_string(),
+            ..CarrierConfig::default()
+        };
+        let with_new_authority = || {
+            let made = rcgen::generate_simple_self_signed(["smsc.test".to_owned()]).unwrap();
+            std::fs::write(&file, made.cert.pem()).unwrap();
+            Carrier::new(&config).unwrap()
+        };
+
+        let (old, new) = (with_new_authority(), with_new_authority());
+        assert!(old.sources() != new.sources());
+        assert!(new.sources() == Carrier::new(&config).unwrap().sources());
+    }
 }

@@ -117,7 +117,7 @@ impl Holder<'_> {
         if Arc::ptr_eq(&setup, &self.setup) {
             return true;
         }
-        let [old, new] = [&self.setup, &setup].map(|it| it.carriers.iter().map(|it| it.config()));
+        let [old, new] = [&self.setup, &setup].map(|it| it.carriers.iter().map(|it| it.sources()));
         let is_same = old.eq(new) && setup.keys.fingerprint() == self.setup.keys.fingerprint();
         self.setup = setup;
         (self.queue_due_at, self.unread_due_at) = (Some(LogTime(0)), Some(LogTime(0)));
