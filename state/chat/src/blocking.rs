@@ -8,7 +8,8 @@ use core::cmp::Reverse;
 
 use proto::{
     im::{
-        ConversationId, Head, Message, Sequence, UserId, limit::BLOCKS_MAX, thread::ThreadSummary,
+        ConversationId, Entity, Head, Message, Sequence, UserId, limit::BLOCKS_MAX,
+        thread::ThreadSummary,
     },
     level::Rule,
     store::{Direction, View},
@@ -136,13 +137,24 @@ impl<'a> ContributionFilter<'a> {
     }
 }
 
-/// Revises the recent messages in the groups of `user` that have reactions or replies of `peer`,
-/// whom the user has just blocked or unblocked. Devices then fetch their new counts.
-pub(crate) fn revise_contributions(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) {
-    if !tx.level.has(Rule::BlockRevisesMessages) {
+/// Has devices fetch again what looks different since `user` has blocked or unblocked `peer`.
+pub(crate) fn on_changed(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) {
+    if !tx.level.has(Rule::BlocksReachDevices) {
         return;
     }
 
+    if let Ok(conversation) = ConversationId::between(user, peer) {
+        for member in [user, peer] {
+            if tx.has(&key::own(member, &conversation)) {
+                tx.changed(member, Entity::Conversation(conversation.clone()));
+            }
+        }
+    }
+    revise_contributions(tx, user, peer);
+}
+
+/// Revises the recent messages in the groups of `user` that have reactions or replies of `peer`.
+fn revise_contributions(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) {
     let groups = ChatRows(tx).conversations(user).into_iter().filter(|id| id.group().is_some());
     let mut groups: Vec<(Head, ConversationId)> =
         groups.filter_map(|id| Some((tx.read(&key::head(&id))?, id))).collect();

@@ -26,6 +26,22 @@ fn both_clients_keep_the_threads_of_a_blocked_or_erased_author_and_nothing_else(
 }
 
 #[test]
+fn both_clients_follow_a_block_and_its_end_in_reactions_and_thread_counts() {
+    let before: [&[_]; 5] = [
+        &[Act(ADA, Open(TEAM)), Act(ADA_PHONE, Open(TEAM))],
+        &[Act(ADA, Send(TEAM)), Act(ADA, ListThreads(TEAM)), Act(ADA_PHONE, ListThreads(TEAM))],
+        &[Act(BOB, Open(TEAM))],
+        &[Act(BOB, React(TEAM, 0))],
+        &[Act(BOB, Reply(TEAM, 0))],
+    ];
+    let after: [&[_]; 3] =
+        [&[Act(ADA, Block("bob"))], &[Act(BOB, Reply(TEAM, 0))], &[Act(ADA, Block("bob"))]];
+    for rounds in 1..=after.len() {
+        assert_passes(&[&before[..], &after[..rounds]].concat());
+    }
+}
+
+#[test]
 fn a_new_device_follows_the_mute_and_the_title_of_a_community_that_is_off_the_list() {
     for device in [ADA, ADA_PHONE] {
         assert_passes(&[

@@ -15,6 +15,7 @@ use super::{
 };
 use crate::{
     actor::{VerifiedActor, active},
+    blocking,
     community::community_of,
     conversation,
     key::{self, Rest, table},
@@ -107,7 +108,11 @@ pub(crate) fn account(tx: &mut Tx<'_>, user: &UserId, budget: usize) -> (usize, 
         return (used, false);
     }
     tx.remove(key::friend_groups(user));
-    let mut used = tx.remove_prefix(&key::of_user(table::BLOCK, user), budget);
+    let blocks = key::of_user(table::BLOCK, user);
+    for peer in users(tx, &blocks, budget) {
+        blocking::on_changed(tx, user, &peer);
+    }
+    let mut used = tx.remove_prefix(&blocks, budget);
     if used > 0 {
         let ended = u32::try_from(used).unwrap_or(u32::MAX);
         tx.count(user, |counts| counts.blocks = counts.blocks.saturating_sub(ended));

@@ -295,7 +295,7 @@ fn block(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<ChatReply, Rej
     drop_request(tx, peer, user);
     unfollow(tx, user, peer);
     unfollow(tx, peer, user);
-    blocking::revise_contributions(tx, user, peer);
+    blocking::on_changed(tx, user, peer);
     Ok(ChatReply::Done)
 }
 
@@ -305,7 +305,7 @@ fn unblock(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) -> Result<ChatReply, R
         tx.remove(row);
         tx.count(user, |counts| counts.blocks -= 1);
         tx.changed(user, Entity::Block(peer.clone()));
-        blocking::revise_contributions(tx, user, peer);
+        blocking::on_changed(tx, user, peer);
     }
     Ok(ChatReply::Done)
 }
