@@ -108,7 +108,7 @@ impl Hub {
         let group = conversation.group().and_then(|group| self.groups.get(group));
         for name in pair.chain(group.into_iter().flatten()) {
             let frame = if ringing.contains(name) { &mut loud } else { &mut silent };
-            self.notify(name, frame, QueueItem::Receipt);
+            self.notify(name, frame, QueueItem::Call);
         }
     }
 

@@ -4,7 +4,8 @@
 //! drops low-priority live chat and typing, keeps only each user's latest presence, drops more live
 //! chat, replaces messages with one [`Summary::Hint`] per conversation, and replaces changes and
 //! receipts with one [`Summary::Sync`]. The client is disconnected ([`QueueOverflow`]) only when
-//! responses alone fill the queue. Everything dropped or coalesced can be fetched, and is counted.
+//! responses and calls alone fill the queue. Everything dropped or coalesced can be fetched, and is
+//! counted.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -16,8 +17,10 @@ mod tests;
 
 /// Most frames that wait.
 pub const FRAMES_MAX: usize = 256;
-/// Most bytes that wait.
+/// Most bytes that wait, besides one large answer.
 pub const BYTES_MAX: usize = 1024 * 1024;
+/// An answer above this size is large, such as the list of hundreds of channels.
+const LARGE_ANSWER_BYTES: usize = BYTES_MAX / 2;
 
 /// What a frame is, and so what may happen to it. Ordered: what leaves first.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,8 +29,10 @@ pub enum QueueItem {
     Control(Bytes),
     /// Rows of the user's change log, up to this one.
     Change(Bytes, UserSeq),
-    /// A user's cursor in a conversation.
+    /// A user's cursor in a conversation, or another change that a sync brings too.
     Receipt(Bytes),
+    /// A conversation's call. Never dropped, since no sync makes a device ring or stop ringing.
+    Call(Bytes),
     /// A new message.
     Message(Bytes, ConversationId, Sequence),
     /// A message that changed; the conversation's last message is this.
@@ -110,7 +115,7 @@ pub enum DequeuedItem {
     Summary(Summary),
 }
 
-/// Answers alone fill the send queue: the client does not read what it asks for.
+/// Answers and calls alone fill the send queue: the client does not read what it asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the client reads too slowly")]
 pub struct QueueOverflow;
@@ -132,6 +137,8 @@ pub struct SendQueue {
     sync: Option<UserSeq>,
     frames: usize,
     bytes: usize,
+    /// The size of the large answer that waits outside of [`BYTES_MAX`].
+    large_answer: Option<usize>,
     dropped: DropCounts,
 }
 
@@ -173,6 +180,7 @@ impl SendQueue {
             if let Some(item) = self.queue(class).pop_front() {
                 self.frames -= 1;
                 self.bytes -= item.frame().len();
+                self.large_answer.take_if(|bytes| item.large_answer() == Some(*bytes));
                 let kept = item.is_kept();
                 return Some(DequeuedItem::Frame { frame: item.into_frame(), kept });
             }
@@ -183,6 +191,7 @@ impl SendQueue {
     /// Drops the answers that wait.
     pub(crate) fn drop_answers(&mut self) {
         self.drop_where(SendClass::Control, |_| true);
+        self.large_answer = None;
     }
 
     /// Whether nothing waits.
@@ -221,6 +230,7 @@ impl SendQueue {
             QueueItem::Receipt(_) if self.sync.is_some() => {}
             QueueItem::Control(_)
             | QueueItem::Receipt(_)
+            | QueueItem::Call(_)
             | QueueItem::Live(..)
             | QueueItem::Presence(..)
             | QueueItem::Typing(_) => return Some(item),
@@ -230,14 +240,15 @@ impl SendQueue {
     }
 
     fn has_room_for(&self, item: &QueueItem) -> bool {
-        let bytes = item.frame().len();
-        // One large answer must get through an empty send queue.
-        self.frames == 0 || (self.frames < FRAMES_MAX && self.bytes + bytes <= BYTES_MAX)
+        let exempt = self.large_answer.or_else(|| item.large_answer()).unwrap_or(0);
+        let bytes = self.bytes + item.frame().len() - exempt;
+        self.frames == 0 || (self.frames < FRAMES_MAX && bytes <= BYTES_MAX)
     }
 
     fn keep(&mut self, item: QueueItem) {
         self.frames += 1;
         self.bytes += item.frame().len();
+        self.large_answer = self.large_answer.or_else(|| item.large_answer());
         self.queue(item.class()).push_back(item);
     }
 
@@ -270,7 +281,7 @@ impl SendQueue {
     /// dropped.
     fn refuse(&mut self, item: QueueItem) -> Result<(), QueueOverflow> {
         match item {
-            QueueItem::Control(_) => return Err(QueueOverflow),
+            QueueItem::Control(_) | QueueItem::Call(_) => return Err(QueueOverflow),
             QueueItem::Message(_, conversation, seq) => {
                 self.hints.insert(conversation, (seq, false));
                 self.dropped.folded += 1;
@@ -283,10 +294,11 @@ impl SendQueue {
                 self.sync = Some(seq);
                 self.dropped.folded += 1;
             }
-            QueueItem::Receipt(_)
-            | QueueItem::Live(..)
-            | QueueItem::Presence(..)
-            | QueueItem::Typing(_) => {
+            QueueItem::Receipt(_) => {
+                self.sync.get_or_insert(UserSeq(0));
+                self.dropped.folded += 1;
+            }
+            QueueItem::Live(..) | QueueItem::Presence(..) | QueueItem::Typing(_) => {
                 self.dropped.dropped += 1;
             }
         }
@@ -345,6 +357,10 @@ impl SendQueue {
     fn fold_changes(&mut self) {
         let mut newest = self.sync;
         for item in std::mem::take(self.queue(SendClass::Sync)) {
+            if matches!(item, QueueItem::Call(_)) {
+                self.queue(SendClass::Sync).push_back(item);
+                continue;
+            }
             self.frames -= 1;
             self.bytes -= item.frame().len();
             self.dropped.folded += 1;
@@ -366,7 +382,7 @@ impl QueueItem {
     pub const fn class(&self) -> SendClass {
         match self {
             Self::Control(_) => SendClass::Control,
-            Self::Change(..) | Self::Receipt(_) => SendClass::Sync,
+            Self::Change(..) | Self::Receipt(_) | Self::Call(_) => SendClass::Sync,
             Self::Message(..) | Self::MessageChanged(..) => SendClass::Message,
             Self::Live(_, Priority::High) => SendClass::LiveHigh,
             Self::Live(_, Priority::Normal) => SendClass::LiveNormal,
@@ -388,11 +404,18 @@ impl QueueItem {
         }
     }
 
+    /// Its size, if it is a large answer.
+    fn large_answer(&self) -> Option<usize> {
+        let Self::Control(frame) = self else { return None };
+        Some(frame.len()).filter(|bytes| *bytes > LARGE_ANSWER_BYTES)
+    }
+
     const fn frame(&self) -> &Bytes {
         match self {
             Self::Control(frame)
             | Self::Change(frame, _)
             | Self::Receipt(frame)
+            | Self::Call(frame)
             | Self::Message(frame, ..)
             | Self::MessageChanged(frame, ..)
             | Self::Live(frame, _)
@@ -406,6 +429,7 @@ impl QueueItem {
             Self::Control(frame)
             | Self::Change(frame, _)
             | Self::Receipt(frame)
+            | Self::Call(frame)
             | Self::Message(frame, ..)
             | Self::MessageChanged(frame, ..)
             | Self::Live(frame, _)

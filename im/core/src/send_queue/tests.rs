@@ -204,13 +204,38 @@ fn only_answers_that_nobody_reads_end_a_session() {
 fn bytes_are_bounded_as_frames_are_and_one_large_answer_gets_through() {
     let large = Bytes::from(vec![b'x'; BYTES_MAX + 1]);
     let mut send_queue = SendQueue::default();
-    send_queue.push(QueueItem::Control(large.clone())).unwrap();
-    assert_eq!(send_queue.push(control("y")), Err(QueueOverflow));
-    assert!(send_queue.pop().is_some());
+    for _ in 0..2 {
+        for answer in [control("before"), QueueItem::Control(large.clone()), control("after")] {
+            send_queue.push(answer).unwrap();
+        }
+        assert_eq!(send_queue.push(QueueItem::Control(large.clone())), Err(QueueOverflow));
+        assert_eq!(drain(&mut send_queue).len(), 3);
+    }
+
     let half = Bytes::from(vec![b'x'; BYTES_MAX / 2]);
     fill(&mut send_queue, 2, |index| {
         QueueItem::Message(half.clone(), group("a"), Sequence(1 + index as u64))
     });
     send_queue.push(control("y")).unwrap();
     assert_eq!(drain(&mut send_queue), ["y", "hint g:a 2"]);
+}
+
+#[test]
+fn a_call_outlasts_a_flood_of_changes_or_ends_the_session() {
+    let mut send_queue = SendQueue::default();
+    send_queue.push(QueueItem::Call(frame("rings"))).unwrap();
+    fill(&mut send_queue, 2 * FRAMES_MAX, |index| change(1 + index as u64));
+    send_queue.push(QueueItem::Call(frame("ended"))).unwrap();
+    assert_eq!(drain(&mut send_queue), ["sync 512", "+rings", "+ended"]);
+
+    fill(&mut send_queue, FRAMES_MAX, |_| control("x"));
+    assert_eq!(send_queue.push(QueueItem::Call(frame("rings"))), Err(QueueOverflow));
+}
+
+#[test]
+fn a_receipt_that_finds_no_room_beside_answers_becomes_a_sync() {
+    let mut send_queue = SendQueue::default();
+    fill(&mut send_queue, FRAMES_MAX, |_| control("x"));
+    send_queue.push(QueueItem::Receipt(frame("joined"))).unwrap();
+    assert_eq!(drain(&mut send_queue).pop().unwrap(), "sync 0");
 }
