@@ -262,6 +262,7 @@ rules! {
     7 Chat FilesFollowMessages "A file that was sent opens only to the readers of its messages, and its links end when one of these is removed.";
     7 Chat BlocksReachDevices "A block, and its end, make devices fetch the read marks, reactions and thread counts that it changes.";
     7 Chat DisabledTakesNoMessages "A user's private message to a disabled account is refused.";
+    7 Chat ChatEndsWithWaitingRoom "The live chat of a closed room ends when its waiting room is turned off.";
 
     // guards
     7 Access UsageOutlastsDeletion "A deleted application's usage is kept.";

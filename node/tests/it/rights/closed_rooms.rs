@@ -127,6 +127,27 @@ fn a_waiting_room_guards_the_chat_between_meetings() {
 }
 
 #[test]
+fn what_was_written_between_meetings_ends_when_the_waiting_room_is_turned_off() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [ada, eve] = node.enroll(["ada", "eve"]).await;
+        turn_on_waiting_room(&node).await;
+        let host = ChatSocket::connect(&ada, "phone").await;
+        host.ok(live_join(&host_token("hall", "ada"))).await;
+        announce(&node, "hall", "private").await;
+        pass(SECOND).await;
+        assert_eq!(all_texts(&host, &[]), ["private"]);
+
+        let admission = json!({ "waitingRoom": false });
+        node.room_admin("hall").patch("/v1/rooms/hall/admission", admission).ok().await;
+        let stranger = ChatSocket::connect(&eve, "phone").await;
+        let joined = stranger.ok(live_join("")).await;
+        pass(SECOND).await;
+        assert_eq!(all_texts(&stranger, &[joined]), [""; 0]);
+    });
+}
+
+#[test]
 fn deleting_a_room_that_has_closed_by_itself_ends_its_meeting() {
     simulate(async |world| {
         let node = world.node(json!({})).await;

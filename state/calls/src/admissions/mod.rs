@@ -304,7 +304,9 @@ fn set(
 
     let before = (admission.locked, admission.waiting_room);
     admission.locked = locked.unwrap_or(admission.locked);
-    admission.waiting_room = waiting_room.unwrap_or(admission.waiting_room);
+    if let Some(is_on) = waiting_room {
+        set_waiting_room(tx, admission, is_on);
+    }
     if !admission.waiting_room {
         visitors::clear_waiting(tx, &admission.room);
     }
@@ -336,6 +338,16 @@ fn follow_event(tx: &mut Transaction<'_>, mut admission: RoomAdmission, event: &
     admission_table::save(tx, admission);
 }
 
+/// Between meetings only the waiting room keeps strangers out of the room's live chat. So what was
+/// written there ends with it.
+fn set_waiting_room(tx: &mut Transaction<'_>, admission: &mut RoomAdmission, is_on: bool) {
+    let was_on = core::mem::replace(&mut admission.waiting_room, is_on);
+    let is_closed = tx.state().rooms.room(&admission.room).is_none();
+    if was_on && !is_on && is_closed && tx.level.has(Rule::ChatEndsWithWaitingRoom) {
+        chat::end_live_chat(tx, &admission.room);
+    }
+}
+
 fn follow_closure(tx: &mut Transaction<'_>, mut admission: RoomAdmission, reason: LeaveReason) {
     admission.closed_at = Some(tx.at);
     let ended = breakouts::end(tx, &mut admission);
@@ -361,7 +373,7 @@ fn expire(tx: &mut Transaction<'_>, mut admission: RoomAdmission) {
         admission.closed_at = Some(tx.at);
         visitors::clear_waiting(tx, &admission.room);
     } else {
-        admission.waiting_room = false;
+        set_waiting_room(tx, &mut admission, false);
         save_rules(tx, &admission.room, MeetingRules::default());
         visitors::clear_waiting(tx, &admission.room);
     }
