@@ -451,19 +451,20 @@ extended(
     const { upper, lower } = await twoTiers(node, later);
     const stolen = later(await edgeOf([upper, node], "stolen", { key: stolenKey }));
     await goOnAir(node, room, later);
-    const [staying, leaving] = await Promise.all(
+    const [ofOldKey, leaving] = await Promise.all(
       [lower, stolen].map((edge) => later(new Player(flv(edge, room))).plays()),
     );
 
-    await configure(node, liveSection([EDGE_KEY], "a-renewed-key-for-viewers"), {});
+    const key = "a-renewed-key-for-viewers";
+    await configure(node, liveSection([EDGE_KEY], key), {});
     await within("the stolen edge's stream to end", leaving.ended);
-    await staying.plays();
+    await within("the viewer with the old key to be disconnected", ofOldKey.ended);
+    const staying = await later(new Player(flv(lower, room, { key }))).plays();
     assert.deepEqual(await readiness(lower, stolen), [200, 503]);
     assert.deepEqual(await metrics([node, upper], "stoa_edge_copies"), [1, 1]);
     assert.equal(await errorAt(flv(lower, room)), "StreamDenied");
-    assert.equal(await errorAt(flv(lower, room, { key: "a-renewed-key-for-viewers" })), undefined);
 
-    await configure(node, liveSection([]), {});
+    await configure(node, liveSection([], key), {});
     await within("the other edges' stream to end", staying.ended);
     await becomes("the edges", async () => (await api(node, "GET", "/edges")).edges, []);
   },

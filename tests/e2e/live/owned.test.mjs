@@ -3,10 +3,11 @@
 
 import { strict as assert } from "node:assert";
 
+import { Browser } from "../../harness/browser.mjs";
 import { backendToken, enroll, ok, rest } from "../../harness/chat.mjs";
 import { EDGE_KEY, startEdge } from "../../harness/edge.mjs";
 import { EAGER, LibraryClient } from "../../harness/library.mjs";
-import { scenario, stage } from "../../harness/scenario.mjs";
+import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { push } from "./kit/stream.mjs";
@@ -85,6 +86,21 @@ scenario("the URLs of a replay and of a shared recording end with their links", 
   await ask("DELETE", `/owned-recordings/${recording.id}`);
   assert.equal(await files(), 0);
   assert.deepEqual((await open("stream", relinked)).replays, []);
+});
+
+extended("an open page drops a shared recording once its link is revoked", shared, async ({ later }) => {
+  const owned = await ownedStream("bea");
+  const { ask, stream } = owned;
+  assert.equal(await later(push(`${stream.server}/${stream.streamKey}`, { ...SMALL, seconds: 3 })).ended, 0);
+  const linkPath = `/owned-recordings/${(await finishRecording(owned)).id}/link`;
+  const { code } = await ask("PUT", linkPath, {});
+
+  const page = await later(await Browser.lightChromium()).open(`${shared.node.http}/r/${code}`);
+  const frame = await (await page.waitForSelector("iframe.recording-player")).contentFrame();
+  await frame.waitForFunction(() => document.querySelector("stoa-player")?.duration > 0);
+  await ask("DELETE", linkPath);
+  await page.waitForSelector(".shared-notice");
+  assert.equal(await page.$("iframe"), null);
 });
 
 scenario("a stream's link plays at edges, until it ends", shared, async ({ later }) => {

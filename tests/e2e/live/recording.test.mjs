@@ -1,7 +1,7 @@
 // Recordings: of mixes, of streams, of single tracks as they were sent; killed nodes, full disks and a real S3 server.
 
 import { strict as assert } from "node:assert";
-import { readdir } from "node:fs/promises";
+import { readdir, rename, utimes, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
 import { EgressClient, EgressStatus } from "livekit-server-sdk";
@@ -184,6 +184,26 @@ scenario("recordings go to an S3 store as soon as it answers, and are had from t
   for (const one of [name, twice]) assert.equal((await recordings(node, `/${one}`, { method: "DELETE" })).status, 204);
   assert.deepEqual([await store.names(), await list(node, room)], [[], []]);
   assert.equal((await fetch(`${node.http}/live/${room}/recorded/index.m3u8`)).status, 404);
+});
+
+scenario("retention deletes from the bucket what the node has uploaded, and nothing else", shared, async ({ later }) => {
+  const store = later(await Store.plan());
+  await store.start();
+  await fetch(`${store.url}/lives/calls/foreign.mp4`, { method: "PUT", body: "not of this cluster" });
+  const config = `[live]\nrecordings_days = 2\n${store.config}${told(shared.webhooks)}`;
+  const node = later(await StoaNode.start({ config }));
+  node.close = () => node.stop();
+
+  for (const [name, days] of [["old.mp4", 3], ["recent.mp4", 1]]) {
+    const hidden = join(folderOf(node), `.${name}`);
+    const finishedAt = new Date(Date.now() - days * 86_400_000);
+    await writeFile(hidden, name);
+    await utimes(hidden, finishedAt, finishedAt);
+    await rename(hidden, join(folderOf(node), name));
+  }
+  for (const name of ["old.mp4", "recent.mp4"]) await hears(shared.webhooks, "recording_stored", (file) => file.name === name);
+  await until("the old file to be deleted", async () => !(await store.names()).includes("calls/old.mp4"));
+  assert.deepEqual(await store.names(), ["calls/foreign.mp4", "calls/recent.mp4"]);
 });
 
 scenario("viewers go back to what was recorded while the live goes on, and after", shared, async ({ room, later }) => {
