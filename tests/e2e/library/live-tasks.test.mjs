@@ -9,7 +9,7 @@ import { join } from "node:path";
 
 import { Cluster } from "../../harness/cluster.mjs";
 import { EAGER, LOCAL_URLS, LibraryClient, ffmpeg, ffprobe, film, libraryToken, run, scratch } from "../../harness/library.mjs";
-import { OPEN_STREAMS } from "../../harness/node.mjs";
+import { OPEN_STREAMS, StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 import { PLANTED, assertPlanted, faultyFilm } from "./faults.mjs";
@@ -285,4 +285,20 @@ scenario("another node takes a live task over after kill -9, and the dead node's
     const { assets } = await library.ask("GET", "/v1/assets");
     return assets.filter(({ context, state }) => context === task.id && state === "ready").length >= 2;
   }, WITHIN_MS);
+});
+
+extended("a task fails if it was cut off while it read a URL that then no longer answers", {}, async ({ room, later }) => {
+  const other = later(await otherServer());
+  await film("vanishing.flv", { seconds: 120, size: "160x90" });
+  const node = await StoaNode.start({ env: { ...EAGER, ...LOCAL_URLS } });
+  later({ close: () => node.stop() });
+  const library = new LibraryClient(node);
+  const task = await library.ask("POST", `/v1/streams/${room}/tasks`, { url: `${other.url}/vanishing.flv?length`, record: {} });
+  await becomes(library, task, "the task to read", ({ state }) => state === "running");
+
+  await node.end("SIGKILL");
+  await other.close();
+  await node.spawn();
+  const ended = await becomes(library, task, "the task to end", ({ state }) => ["done", "failed"].includes(state));
+  assert.deepEqual([ended.state, ended.fault?.kind], ["failed", "Unreachable"]);
 });

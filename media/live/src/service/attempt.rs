@@ -69,13 +69,12 @@ impl LiveWorker {
     }
 
     /// Reads the stream while the journal keeps up with it.
-    async fn work(&self, journal: &mut Journal<'_>) -> Result<(), Fault> {
+    async fn work(&self, journal: &mut Journal<'_>, was_reading: bool) -> Result<(), Fault> {
         let (Journal { attempt, spec, .. }, (notes, noted)) = (&*journal, Notes::new());
         let (attempt, spec, has_begun) = (*attempt, *spec, journal.progress.began.is_some());
         let snapshots = journal.progress.snapshots_taken();
-        let run =
-            Run { node: &self.node, attempt, spec, notes, stop: attempt.cancel.child_token() };
-        let stop = run.stop.clone();
+        let stop = attempt.cancel.child_token();
+        let run = Run { node: &self.node, attempt, spec, notes, stop: stop.clone(), was_reading };
         let watching = async {
             while !self.is_to_end(&attempt.name) {
                 tokio::time::sleep(LOOK_EVERY).await;
@@ -115,6 +114,7 @@ impl Worker for LiveWorker {
             return AttemptEnd::GiveUp("the task cannot be read".into());
         };
         let progress = Progress::read(attempt.checkpoint.as_deref());
+        let was_reading = progress.is_reading;
         let progress = Progress { is_reading: false, ..progress };
         let mut journal = Journal {
             node: &self.node,
@@ -132,7 +132,7 @@ impl Worker for LiveWorker {
             ) else {
                 return AttemptEnd::Release;
             };
-            ended = Box::pin(self.work(&mut journal)).await;
+            ended = Box::pin(self.work(&mut journal, was_reading)).await;
         }
         if attempt.cancel.is_cancelled() || !Box::pin(journal.finish(ended.err())).await {
             return AttemptEnd::Release;
@@ -153,6 +153,8 @@ struct Run<'a> {
     notes: Notes,
     /// Fires when the task is to end, or the attempt is cancelled.
     stop: CancellationToken,
+    /// Whether the attempt before this one ended while it read the source.
+    was_reading: bool,
 }
 
 /// What a run makes of the stream, across its connections.
@@ -227,12 +229,14 @@ impl Run<'_> {
             false => self.spec.start_within.duration().saturating_sub(waited),
         };
         let mut reconnects = Reconnects::default();
+        // Only the lost node knew whether the source at a URL had more.
+        let mut is_cut_short = self.was_reading && matches!(source, Source::Url { .. });
         loop {
             let reader = match self.stop.run_until_cancelled(source.open(self.node, patience)).await
             {
                 None => return Ok(()),
                 Some(Ok(reader)) => reader,
-                Some(Err(_)) if has_begun && !source.has_unread() => break,
+                Some(Err(_)) if has_begun && !is_cut_short && !source.has_unread() => break,
                 Some(Err(fault)) if has_begun => return Err(fault),
                 Some(Err(fault)) => {
                     self.report(|detector| {
@@ -241,6 +245,7 @@ impl Run<'_> {
                     return Err(fault);
                 }
             };
+            is_cut_short = false;
             self.notes.offer(Note::Reading(true));
             let opened_at = Instant::now();
             let Some(end) = Box::pin(self.read(reader, outputs, recorders)).await? else {
