@@ -20,6 +20,7 @@ use media_model::{
     Fault,
     asset::{AssetSource, FileRole},
 };
+use proto::error::{ErrorCode, NodeError};
 use tokio::{runtime::Handle, sync::Semaphore};
 
 use crate::{cache::Cache, service::refusal};
@@ -49,8 +50,18 @@ static ZEROS: [u8; 1 << 16] = [0; 1 << 16];
 #[derive(Clone)]
 pub(crate) struct Redactor {
     blobs: Blobs,
-    known: Cache<Option<Arc<RedactedFile>>>,
+    known: Cache<Delivery>,
     turns: Arc<Semaphore>,
+}
+
+/// How viewers get a file.
+#[derive(Clone, Debug)]
+enum Delivery {
+    /// As it is stored, because it names no place.
+    Stored,
+    Redacted(Arc<RedactedFile>),
+    /// Not at all: it names a place, and is too damaged to find all its metadata.
+    Withheld,
 }
 
 impl Redactor {
@@ -59,7 +70,8 @@ impl Redactor {
         Self { blobs: blobs.clone(), known: Cache::new(), turns }
     }
 
-    /// What viewers get in place of a file. `None`: they get it as it is stored.
+    /// What viewers get in place of a file. `None`: they get it as it is stored. A damaged file
+    /// that names a place is refused.
     pub(crate) async fn redacted(
         &self,
         record: &AssetRecord,
@@ -79,12 +91,23 @@ impl Redactor {
         };
         let inspect = async move {
             let _turn = turns.acquire().await.map_err(|_| Error::Draining)?;
-            let found = spawn::blocking(move || RedactedFile::of(&mut reader)).await;
-            let file = found.map_err(|_| Error::Internal)?.map_err(read_failure)?;
-            let memory = file.as_ref().map_or(0, |file| size_of_val(file.spans.as_slice()));
-            Ok((file.map(Arc::new), memory))
+            let found = spawn::blocking(move || Delivery::of(&mut reader)).await;
+            let delivery = found.map_err(|_| Error::Internal)?.map_err(read_failure)?;
+            let memory = match &delivery {
+                Delivery::Redacted(file) => size_of_val(file.spans.as_slice()),
+                Delivery::Stored | Delivery::Withheld => 0,
+            };
+            Ok((delivery, memory))
         };
-        self.known.get(stored.blob.clone(), CACHE_BYTES_MAX, inspect).await
+
+        match self.known.get(stored.blob.clone(), CACHE_BYTES_MAX, inspect).await? {
+            Delivery::Stored => Ok(None),
+            Delivery::Redacted(file) => Ok(Some(file)),
+            Delivery::Withheld => {
+                let cause = "the file is damaged, so the place that it names cannot be removed";
+                Err(NodeError::new(ErrorCode::NotPermitted, cause).into())
+            }
+        }
     }
 }
 
@@ -114,22 +137,24 @@ enum Span {
     Replaced(Bytes),
 }
 
-impl RedactedFile {
-    /// `None`: the file names no place, or its headers cannot be followed.
-    fn of(file: &mut (impl Read + Seek)) -> io::Result<Option<Self>> {
+impl Delivery {
+    fn of(file: &mut (impl Read + Seek)) -> io::Result<Self> {
         let inspection = match storage_formats::inspect_with_matroska(file) {
             Ok(inspection) => inspection,
             Err(storage_formats::Error::Io(error)) => return Err(error),
-            Err(storage_formats::Error::Damaged(damage)) => {
-                // No finding: it concerns one file.
-                tracing::warn!(%damage, "a file is sent to viewers with its metadata");
-                return Ok(None);
+            Err(storage_formats::Error::Damaged(_)) => {
+                // Metadata precedes or follows the media.
+                let end = file.seek(SeekFrom::End(0))?;
+                let head = 0..end.min(SEARCHED_BYTES_MAX);
+                let tail = end.saturating_sub(SEARCHED_BYTES_MAX - 4)..end;
+                let names_place = has_place(file, &[head, tail])?;
+                return Ok(if names_place { Self::Withheld } else { Self::Stored });
             }
         };
 
         let metadata: Vec<_> = inspection.replacements().map(|(range, _)| range).collect();
         if metadata.len() <= SEARCHED_PIECES_MAX && !has_place(file, &metadata)? {
-            return Ok(None);
+            return Ok(Self::Stored);
         }
 
         let mut spans = Vec::new();
@@ -143,9 +168,11 @@ impl RedactedFile {
             position = range.end;
         }
         spans.push(Span::Stored(position..file.seek(SeekFrom::End(0))?));
-        Ok(Some(Self { spans }))
+        Ok(Self::Redacted(Arc::new(RedactedFile { spans })))
     }
+}
 
+impl RedactedFile {
     /// Its size.
     pub(crate) fn bytes(&self) -> u64 {
         self.spans.iter().map(Span::bytes).sum()
@@ -277,5 +304,24 @@ impl Seek for BlobReader {
             SeekFrom::Current(offset) => self.position.saturating_add_signed(offset),
         };
         Ok(self.position)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Cursor;
+
+    use super::Delivery;
+
+    #[test]
+    fn a_damaged_file_is_withheld_if_it_names_a_place() {
+        // The header's box claims more bytes than the file has.
+        let truncated = |tag: &[u8]| {
+            let file = [b"\0\0\0\x10ftypisom\0\0\0\0\0\0\x10\0moov\0\0\0\x1e".as_slice(), tag];
+            Delivery::of(&mut Cursor::new(file.concat())).unwrap()
+        };
+
+        assert!(matches!(truncated(b"\xa9xyz+48.8577+002.2950/"), Delivery::Withheld));
+        assert!(matches!(truncated(b"\xa9namHarbour"), Delivery::Stored));
     }
 }
