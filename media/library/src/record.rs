@@ -52,6 +52,9 @@ pub struct DrawnWatermarks {
     pub renditions: Vec<Watermark>,
     /// On its played transcode, by a step that named none and inherited them.
     pub played: Vec<Watermark>,
+    /// Whether its original was cut from a watermarked file. No step can draw those again.
+    #[serde(default)]
+    pub in_original: bool,
 }
 
 /// A file, and where its bytes are.

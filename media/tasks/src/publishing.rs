@@ -77,6 +77,10 @@ impl Tasks {
 
     /// Whether a replacement with these `tasks` shows what the `old` video hides.
     async fn shows_more(&self, tasks: &[TaskSpec], old: &AssetRecord) -> Result<bool, NodeError> {
+        let drawn = old.watermarks(&self.context.access.get().secrets);
+        if drawn.in_original && !protection::draw_watermarks(tasks) {
+            return Ok(true);
+        }
         Ok(old.hides_original()
             && !protection::protect_like(tasks, &old.descriptions(), &self.history(old).await?))
     }

@@ -526,6 +526,12 @@ scenario("the images and cuts of a watermarked video have its watermark, also af
   await publication(next.id, "published");
   const { mp4, cover } = await client().play(id);
   assert.deepEqual(await Promise.all([mp4, cover].map(isGreen)), [true, true]);
+
+  // A cut of the transcode has the watermark in its own frames, so no step can repeat it.
+  const [{ asset: baked }] = (await done({ input: { asset: id }, steps: [{ kind: "edit", parameters: { clips: [{ start: 0.2 }] } }] })).steps[0].files;
+  await client().prepared(baked);
+  const unmarked = await client().upload(shared.film, { replaces: baked });
+  assert.match((await publication(unmarked.id, "stopped")).fault.message, /only watermarked/);
 });
 
 scenario("an excerpt is encrypted although the step that encrypts its source has not ended", shared, async () => {

@@ -267,7 +267,8 @@ impl Heritage {
     }
 
     /// Every heir stores the watermarks of the first of its sources whose renditions have some. It
-    /// gets renditions with them when it is ready, and viewers wait for those.
+    /// gets renditions with them when it is ready, and viewers wait for those. It also notes
+    /// whether it shows watermarks of its inputs, which a replacement would lack.
     fn watermarks(&self, attempt: &Attempt, heirs: &[Heir]) -> Vec<Change> {
         let secrets = &attempt.tasks.context.access.get().secrets;
         let of_source = |Ancestor { record, .. }: &Ancestor| {
@@ -275,18 +276,32 @@ impl Heritage {
             all.into_iter().find(|watermarks| !watermarks.is_empty())
         };
 
-        let mut changes = Vec::new();
+        let shows_watermarks = |source: &Ancestor| {
+            source.is_watermarked
+                || source.record.played_version().is_some_and(|it| it.file.watermarked)
+                || source.record.watermarks(secrets).in_original
+        };
+
+        let mut all = Vec::new();
         let mut bytes = 0;
         for Heir { asset, stretches, .. } in heirs {
-            let sources = stretches.iter().filter_map(|(input, _)| self.ancestors.get(input));
-            if let Some(renditions) = sources.filter(|it| !it.is_watermarked).find_map(of_source) {
-                bytes += serde_json::json!(renditions).to_string().len();
-                let watermarks = DrawnWatermarks { renditions, played: Vec::new() };
+            let sources = || stretches.iter().filter_map(|(input, _)| self.ancestors.get(input));
+            let renditions = sources().filter(|it| !it.is_watermarked).find_map(of_source);
+            bytes += renditions.as_ref().map_or(0, |it| serde_json::json!(it).to_string().len());
+            all.push((asset, renditions, sources().any(shows_watermarks)));
+        }
+
+        // Without them, the step's disclosure warns.
+        let are_inherited = !self.has_planned_version && bytes <= WATERMARKS_BYTES_MAX;
+        let mut changes = Vec::new();
+        for (asset, renditions, in_original) in all {
+            let renditions = renditions.filter(|_| are_inherited).unwrap_or_default();
+            let watermarks = DrawnWatermarks { renditions, played: Vec::new(), in_original };
+            if watermarks != DrawnWatermarks::default() {
                 changes.push(Change::Watermark { asset: asset.clone(), watermarks });
             }
         }
-        // Without them, the step's disclosure warns.
-        if self.has_planned_version || bytes > WATERMARKS_BYTES_MAX { Vec::new() } else { changes }
+        changes
     }
 
     /// The tracks that viewers get. They keep their order and pins, so the same ones are chosen.

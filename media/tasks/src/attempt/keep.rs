@@ -171,6 +171,7 @@ impl StepResults {
                     let watermarks = DrawnWatermarks {
                         renditions: self.watermarks.clone(),
                         played: played.unwrap_or(drawn.played),
+                        in_original: drawn.in_original,
                     };
                     effects.library.push(Change::Watermark { asset: asset.clone(), watermarks });
                 }

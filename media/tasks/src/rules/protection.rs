@@ -119,10 +119,8 @@ impl TaskSpec {
     }
 }
 
-/// Whether `tasks` give a new video a version with each kind of marks that viewers get in the `old`
-/// files. A watermark is no substitute for hidden faces, nor is one erased box for another that
-/// the old files' `history` names. Nothing is a substitute for boxes that are no longer known.
-pub(crate) fn protect_like(tasks: &[TaskSpec], old: &[&AssetFile], history: &History) -> bool {
+/// What `tasks` change in the frames of the versions that they make for their input's viewers.
+fn pictures_of_versions(tasks: &[TaskSpec]) -> Vec<&PictureFilters> {
     let mut pictures = Vec::new();
     for task in tasks {
         for version in task.protections(None).filter(|step| task.makes_version(step)) {
@@ -130,7 +128,20 @@ pub(crate) fn protect_like(tasks: &[TaskSpec], old: &[&AssetFile], history: &His
             pictures.extend(chain.filter_map(StepSpec::picture));
         }
     }
-    let watermarks = pictures.iter().any(|picture| !picture.watermarks.is_empty());
+    pictures
+}
+
+/// Whether `tasks` give their input's viewers a version with watermarks.
+pub(crate) fn draw_watermarks(tasks: &[TaskSpec]) -> bool {
+    pictures_of_versions(tasks).iter().any(|picture| !picture.watermarks.is_empty())
+}
+
+/// Whether `tasks` give a new video a version with each kind of marks that viewers get in the `old`
+/// files. A watermark is no substitute for hidden faces, nor is one erased box for another that
+/// the old files' `history` names. Nothing is a substitute for boxes that are no longer known.
+pub(crate) fn protect_like(tasks: &[TaskSpec], old: &[&AssetFile], history: &History) -> bool {
+    let pictures = pictures_of_versions(tasks);
+    let watermarks = draw_watermarks(tasks);
     let erases = pictures.iter().any(|picture| !picture.erase.is_empty());
 
     let boxes = Vec::from_iter(pictures.iter().flat_map(|picture| &picture.erase));

@@ -70,7 +70,7 @@ impl PresentProtection {
     fn draw(&self, task: &TaskSpec, step: &mut StepSpec) {
         let mut chain = std::iter::successors(Some(&*step), |later| task.predecessor(later));
         let is_unmarked = !chain.any(StepSpec::has_watermarks);
-        let DrawnWatermarks { renditions, played } = &self.watermarks;
+        let DrawnWatermarks { renditions, played, .. } = &self.watermarks;
 
         let mut marked = step.step.clone();
         match &mut marked {
@@ -307,7 +307,7 @@ mod tests {
     #[test]
     fn the_assets_watermarks_and_encryption_go_before_those_of_its_orchestration() {
         let present = PresentProtection {
-            watermarks: DrawnWatermarks { renditions: text("new"), played: Vec::new() },
+            watermarks: DrawnWatermarks { renditions: text("new"), ..DrawnWatermarks::default() },
             is_encrypted: true,
             old_orchestration: Some(1),
             named_orchestration: Some(2),
@@ -330,7 +330,7 @@ mod tests {
     #[test]
     fn naming_the_assets_own_orchestration_draws_its_watermarks_and_keeps_the_encryption() {
         let present = PresentProtection {
-            watermarks: DrawnWatermarks { renditions: text("old"), played: Vec::new() },
+            watermarks: DrawnWatermarks { renditions: text("old"), ..DrawnWatermarks::default() },
             is_encrypted: true,
             old_orchestration: Some(1),
             named_orchestration: Some(1),
@@ -345,7 +345,7 @@ mod tests {
 
     #[test]
     fn a_played_transcode_gets_the_watermarks_that_it_had_inherited() {
-        let watermarks = DrawnWatermarks { renditions: Vec::new(), played: text("Course") };
+        let watermarks = DrawnWatermarks { played: text("Course"), ..DrawnWatermarks::default() };
         let present = PresentProtection { watermarks, ..PresentProtection::default() };
         let drawn = |parameters: Value| {
             let mut spec = task(StepKind::Transcode, &parameters);
