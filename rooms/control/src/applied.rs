@@ -116,6 +116,8 @@ impl Control {
             self.end_session(&sid, LeaveReason::SignalLost, true);
         }
 
+        self.past_sessions.miss_until(self.now());
+
         // What else was derived from events is rebuilt from the state.
         self.notifications.forget_rosters();
         self.reset_remote_tracks();

@@ -163,9 +163,20 @@ impl Control {
         // This loop may not have handled their departure yet.
         let leaving = self.rooms().participant(&room, &identity).map(|who| who.joined_at);
         let joined_at = leaving.or_else(|| self.past_sessions.last_join(&room, &identity));
+        // Some back ends remove each identity before its join. They must not use up the revocations
+        // that real removals need.
+        let is_stranger = joined_at.is_none() && known == RevokedTokens::default();
+        if is_stranger && !self.rooms().has_spare_revocations(self.now(), self.log.level(), &room) {
+            let mut refusal = self.not_found(room, identity);
+            refusal.message.push_str("; no token was revoked, so pass revoke_token_ts for that");
+            let _ = reply.send(Err(refusal));
+            return;
+        }
+
+        let joined_by = joined_at.unwrap_or_default().max(self.past_sessions.unknown_until());
         let tokens = RevokedTokens {
             undated_until_s: self.past_sessions.undated_until_s(&room, &identity),
-            ..until_removal(joined_at.unwrap_or_default(), self.now())
+            ..until_removal(joined_by, self.now())
         };
         let tokens = tokens.union(known);
 
@@ -180,6 +191,16 @@ impl Control {
             &revoke,
             call_then(PendingAnswer::RevokedAbsent(room, identity, tokens), reply),
         );
+    }
+
+    /// The answer about somebody who is not in a room, which may be closed.
+    fn not_found(&self, room: RoomName, identity: Identity) -> NodeError {
+        let is_open = self.rooms().room(&room).is_some();
+        NodeError::from(if is_open {
+            Reject::ParticipantNotFound { identity }
+        } else {
+            Reject::RoomNotFound { room }
+        })
     }
 
     /// Answers a call whose command was refused. A removal follows somebody whom another node has
@@ -294,10 +315,7 @@ impl Control {
             }
             PendingAnswer::RevokedAbsent(room, identity, tokens) => {
                 self.check_revoked(&room, &identity, tokens)?;
-                Err(NodeError::from(match self.rooms().room(&room) {
-                    Some(_) => Reject::ParticipantNotFound { identity },
-                    None => Reject::RoomNotFound { room },
-                }))
+                Err(self.not_found(room, identity))
             }
             PendingAnswer::Room(room) => self
                 .updates

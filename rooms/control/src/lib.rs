@@ -288,6 +288,7 @@ impl Control {
         let mut control = Self {
             updates: Subscription::new(&parts.log),
             history: history::Recorder::start(&parts.log, &parts.room_policy),
+            past_sessions: past_sessions::PastSessions::new(parts.log.now()),
             log: parts.log,
             shards: parts.shards,
             webhooks: parts.webhooks,
@@ -302,7 +303,6 @@ impl Control {
             other_nodes: OtherNodes::new(peers, out, parts.node_lost_s),
             relay: Relay::new(addresses),
             departures: migration::Departures::default(),
-            past_sessions: past_sessions::PastSessions::default(),
             drain: drain::Drain::default(),
             reachability: reachability::Reachability::new(parts.media_addresses),
             taps: Taps::default(),

@@ -15,9 +15,10 @@ use proto::{
 const SESSIONS_MAX: usize = 16_384;
 
 /// The sessions that have ended last, on any node.
-#[derive(Default)]
 pub(crate) struct PastSessions {
     hasher: RandomState,
+    /// No session that is missing here has joined later than this.
+    unknown_until: LogTime,
     /// The oldest first.
     sessions: VecDeque<PastSession>,
 }
@@ -32,6 +33,16 @@ struct PastSession {
 }
 
 impl PastSessions {
+    /// Begins at a node's start, and so knows nothing of the time before.
+    pub(crate) fn new(now: LogTime) -> Self {
+        Self { hasher: RandomState::new(), unknown_until: now, sessions: VecDeque::new() }
+    }
+
+    /// Notes that sessions which have joined until a time may have ended unseen.
+    pub(crate) fn miss_until(&mut self, at: LogTime) {
+        self.unknown_until = self.unknown_until.max(at);
+    }
+
     /// Remembers a session that has ended.
     pub(crate) fn add(
         &mut self,
@@ -40,8 +51,10 @@ impl PastSessions {
         joined_at: LogTime,
         undated_until_s: u64,
     ) {
-        if self.sessions.len() >= SESSIONS_MAX {
-            self.sessions.pop_front();
+        if self.sessions.len() >= SESSIONS_MAX
+            && let Some(oldest) = self.sessions.pop_front()
+        {
+            self.miss_until(oldest.joined_at);
         }
         let person = self.person(room, identity);
         self.sessions.push_back(PastSession { person, joined_at, undated_until_s });
@@ -50,6 +63,11 @@ impl PastSessions {
     /// When an identity last joined the meeting of a room, as far as is remembered.
     pub(crate) fn last_join(&self, room: &RoomName, identity: &Identity) -> Option<LogTime> {
         self.of(room, identity).map(|session| session.joined_at).max()
+    }
+
+    /// The latest time at which anybody may have joined without being remembered.
+    pub(crate) const fn unknown_until(&self) -> LogTime {
+        self.unknown_until
     }
 
     /// The latest expiry of the undated tokens with which an identity has joined at this node.

@@ -186,6 +186,14 @@ impl Rooms {
         if of_all >= limit { Err(Reject::TooManyRevocations { limit }) } else { Ok(()) }
     }
 
+    /// Whether the cluster and a room's meeting have used less than half of the revocations that
+    /// absent identities may have.
+    #[must_use]
+    pub fn has_spare_revocations(&self, now: LogTime, level: Level, room: &RoomName) -> bool {
+        let (of_all, of_room) = self.revocations.in_force(now, level, room);
+        of_all < REVOCATIONS_MAX / 2 && of_room < REVOCATIONS_OF_ROOM_MAX / 4
+    }
+
     /// The tokens of an identity that are revoked for a room.
     #[must_use]
     pub fn revoked_tokens(&self, room: &RoomName, identity: &Identity) -> RevokedTokens {

@@ -158,6 +158,15 @@ impl<'a> Call<'a> {
                 self.visits[place].is_revoked = true;
                 "is kept out, and admitted again".to_owned()
             }
+            10 => {
+                self.visits[place].session.leave().await;
+                pass(SECOND).await;
+                let who = json!({ "room": room, "identity": person });
+                let back_end = self.node.room_admin(&room);
+                assert_eq!(back_end.twirp("RoomService/RemoveParticipant", who).await.status, 404);
+                self.visits[place].is_revoked = true;
+                "leaves, and is removed".to_owned()
+            }
             _ => {
                 let who = json!({ "room": room, "identity": person });
                 self.node.room_admin(&room).twirp("RoomService/RemoveParticipant", who).ok().await;

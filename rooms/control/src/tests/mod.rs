@@ -1,5 +1,6 @@
 //! Control loop tests with real shards on loopback, driven through the gateway's request queue.
 
+mod absent;
 mod egress;
 mod entry_mute;
 mod forwards;
