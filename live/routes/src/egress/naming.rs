@@ -97,16 +97,11 @@ impl NewEgress<'_> {
 
     /// Whether it goes on under the URLs of the room's last broadcast, which has ended.
     fn resumes(&self, api: &LiveApi, last: &Egress) -> bool {
-        if last.spec.joins_show {
-            return false;
-        }
-        // A back end that chose the name hands out its URLs itself.
         let state = api.log.state();
-        let is_chosen = !is_minted(&state.applications, &last.stream);
         // The viewers of one meeting must not get the next call in a room of that name.
         let opened_at = state.rooms.room(self.room).map(|room| room.created_at);
         let is_of_this_meeting = opened_at.is_some_and(|at| at <= last.created_at);
-        if !is_chosen && !is_of_this_meeting {
+        if last.spec.joins_show || !is_of_this_meeting {
             return false;
         }
 
@@ -123,7 +118,8 @@ impl NewEgress<'_> {
 
         let has_broken =
             !matches!(last.state, EgressState::Ended(EndReason::Stopped | EndReason::RoomClosed));
-        let keeps_audience = is_chosen || has_broken;
+        // A back end that chose the name hands out its URLs itself.
+        let keeps_audience = has_broken || !is_minted(&state.applications, &last.stream);
         keeps_audience && !may_mean_recording
     }
 

@@ -142,6 +142,36 @@ fn a_name_is_used_again_for_a_back_end_but_not_after_a_hosts_end_or_in_the_next_
 }
 
 #[test]
+fn a_chosen_name_reaches_the_next_meeting_only_if_it_is_chosen_again() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let go_live = async |host: &Host| {
+            pass(SECOND).await;
+            start(&host.client, json!({ "onAir": true })).ok().await;
+            host.client.delete(EGRESS).ok().await["stream"].take()
+        };
+        let choose = async || {
+            start(&back_end(&node), json!({ "stream": "show" })).ok().await;
+            back_end(&node).delete(EGRESS).ok().await;
+        };
+
+        let host = Host::join(&node).await;
+        choose().await;
+        assert_eq!(go_live(&host).await, "show");
+
+        let hall = json!({ "room": "hall" });
+        node.room_admin("hall").twirp("RoomService/DeleteRoom", hall).ok().await;
+        host.visit.closed().await;
+        pass(SECOND).await;
+        let host = Host::join(&node).await;
+        assert_ne!(go_live(&host).await, "show");
+        pass(SECOND).await;
+        choose().await;
+        assert_eq!(go_live(&host).await, "show");
+    });
+}
+
+#[test]
 fn a_show_and_its_chat_wait_for_an_absent_host_and_then_end_with_their_room() {
     simulate(async |world| {
         let config = json!({ "live": { "play": { "keys": [PLAY_KEY] } } });
