@@ -9,8 +9,9 @@ import { RoomServiceClient } from "livekit-server-sdk";
 import { Cluster } from "../../harness/cluster.mjs";
 import { EAGER, ffmpeg, ffprobe, film, LibraryClient, run, scratch } from "../../harness/library.mjs";
 import { KEY, OPEN_STREAMS, ROOT, SECRET, StoaNode } from "../../harness/node.mjs";
+import { PythonParticipant } from "../../harness/puppet.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
-import { token } from "../../harness/token.mjs";
+import { joinToken, token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { endMix, goLive } from "../live/kit/egress.mjs";
 import { passOn } from "../live/kit/stream.mjs";
@@ -332,6 +333,42 @@ extended("the recording of a room is an asset with the room's name", shared, asy
   await endMix(node, room);
   const { asset } = await finished(node, stream);
   assert.deepEqual([asset.source, asset.context, asset.name.split(" ")[0]], ["call", id, room]);
+});
+
+scenario("a host's URL of a recording ends with their removal or ban, and with the meeting", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const rooms = new RoomServiceClient(node.http, KEY, SECRET);
+  const grants = { roomAdmin: true };
+  const enter = async (name, publish) => later(await PythonParticipant.join(node, room, name, { grants, publish }));
+  const ask = async (name, ...request) => new LibraryClient(node, await joinToken(room, name, grants)).ask(...request);
+  const hosts = ["ada", "bob", "cleo"];
+  await Promise.all(hosts.map((name) => enter(name, name === "ada" ? ["microphone"] : [])));
+
+  const egress = `/v1/rooms/${room}/egress`;
+  const { id, stream } = await ask("ada", "POST", egress, { identity: "ada", transcode: false, recording: {}, onAir: false });
+  await growing(node, stream, 2_000);
+  await ask("ada", "DELETE", egress);
+  await finished(node, stream);
+  const urlOf = async (name) => (await ask(name, "GET", `/v1/rooms/${room}/recordings/${id}/play`)).parts[0].file;
+  const urls = await Promise.all(hosts.map(urlOf));
+  const statuses = () => Promise.all(urls.map(async (url) => (await fetch(new URL(url, node.http), { method: "HEAD" })).status));
+  assert.deepEqual(await statuses(), [200, 200, 200]);
+
+  await rooms.removeParticipant(room, "bob");
+  assert.deepEqual(await statuses(), [200, 403, 200]);
+  await ask("ada", "PATCH", `/v1/rooms/${room}/visitors/cleo`, { admitted: false });
+  assert.deepEqual(await statuses(), [200, 403, 403]);
+
+  // A host who returns gets a URL that works, and the old one stays closed.
+  const validate = async () => fetch(`${node.http}/rtc/validate?access_token=${await joinToken(room, "bob", grants)}`);
+  await until("a newer token to be good", async () => (await validate()).ok);
+  await enter("bob");
+  urls.push(await urlOf("bob"));
+  assert.deepEqual(await statuses(), [200, 403, 403, 200]);
+
+  await rooms.deleteRoom(room);
+  await enter("ada");
+  assert.deepEqual(await statuses(), [403, 403, 403, 403]);
 });
 
 scenario("the piece of a killed node joins those of its successor in the right place", shared, async ({ room: stream, later }) => {

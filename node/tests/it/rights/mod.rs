@@ -8,6 +8,7 @@ mod customers;
 mod endings;
 mod exchanges;
 mod group;
+mod ingresses;
 mod keys;
 mod meeting;
 mod rate_limits;
