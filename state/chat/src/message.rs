@@ -248,7 +248,7 @@ fn authorize_private(
 }
 
 /// Refuses a `peer` that does not exist, or takes no messages from `user`. A back end with its own
-/// rights (`actor.backend`) passes blocks and contact rules, and reaches a disabled account.
+/// rights (`actor.backend`) passes these checks.
 fn check_peer(
     tx: &Tx<'_>,
     actor: &VerifiedActor,

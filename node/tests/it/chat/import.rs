@@ -323,3 +323,17 @@ fn joined_at_holds_in_the_channels_of_a_community_unless_its_history_is_open() {
         }
     });
 }
+
+#[test]
+fn a_level_that_cannot_hide_earlier_messages_refuses_joined_at() {
+    simulate(async |world| {
+        let node = world.node(json!({ "level_max": 6 })).await;
+        node.enroll(["ada", "bob", "cleo"]).await;
+        import(&node, "/v1/groups", json!({ "groups": [{ "id": "team", "owner": "ada" }] })).await;
+
+        let members = json!([{ "user": "bob" }, { "user": "cleo", "joinedAt": LONG_AGO }]);
+        let told = import(&node, "/v1/groups/team/members", json!({ "members": members })).await;
+        let expected = json!([["created", null], ["refused", "FeatureNotYet"]]);
+        assert_eq!(table(&told["rows"], &["outcome", "name"]), expected);
+    });
+}

@@ -22,8 +22,10 @@ use proto::{
         event::ImportResult,
         id::GroupId,
     },
+    level::Rule,
     time::LogTime,
 };
+use state_chat::ChatRows;
 
 use self::{groups::import_groups, rows::Row};
 pub(super) use self::{
@@ -210,7 +212,18 @@ async fn import_members(
     body: &mut ImportBody,
 ) -> Result<Vec<pb::ImportedRow>, Error> {
     let now = importer.chat.shared.clock.now();
-    let rows = body.take("members")?.map(|row| member(row, now));
+    let log = &importer.chat.shared.log;
+    let id = group.clone();
+    let rules = log.read(move |rows| ChatRows(rows).group(&id).map(|group| group.rules)).await?;
+    let has_closed_history = rules.is_some_and(|rules| !rules.open_history);
+
+    let rows = body.take("members")?.map(|row: pb::MemberImport| {
+        // At a lower level the member would see the earlier messages too, and for good.
+        if has_closed_history && row.joined_at > 0 {
+            log.require_rule_for("joinedAt", Rule::HistoryFromJoinedAt)?;
+        }
+        member(row, now)
+    });
     let step = |members| ChatAction::Group {
         group: group.clone(),
         action: GroupAction::Import { members },
