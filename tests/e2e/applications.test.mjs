@@ -173,7 +173,7 @@ scenario("a limit that refuses new tasks refuses a restart too", shared, async (
 
 extended("a recording that ends with the removal of its key is kept, and is billed once with its asset", {}, async ({ later }) => {
   const secret = "the secret of the key that the shop gives up";
-  const usual = "library.recordings.enabled = true\n";
+  const usual = 'library.recordings.enabled = true\napplications.blog.keys = ["blog-1"]\n';
   const config = `${usual}keys.old = "${secret}"\napplications.shop.keys = ["old", "shop-1"]`;
   const node = await StoaNode.start({ config, env: { ...APPLICATION_KEYS, ...EAGER } });
   later({ close: () => node.stop() });
