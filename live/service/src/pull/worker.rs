@@ -124,7 +124,7 @@ impl PullWorker {
                 return;
             };
             supervisor.failed(publisher.is_some());
-            let mut fault = fetched.err().unwrap_or(PullError::TakenOver).to_string();
+            let mut fault = progress.describe(&fetched.err().unwrap_or(PullError::TakenOver));
             fault.truncate(fault.floor_char_boundary(FAULT_BYTES_MAX));
             // No finding: the pull shows its fault.
             tracing::warn!(%stream, %source, %fault, "pull failed, will retry");
@@ -178,8 +178,7 @@ impl PullWorker {
     fn progress_before(&self, attempt: &Attempt<PullJob>) -> PullProgress {
         let sealed = attempt.checkpoint.as_ref().and_then(|health| health.fault.as_ref());
         let fault = sealed.and_then(|sealed| self.keys.open(&attempt.name, sealed));
-        let has_ended = fault.is_some_and(|fault| fault == PullError::Ended.to_string());
-        if has_ended { PullProgress::after_end() } else { PullProgress::default() }
+        fault.as_deref().map(PullProgress::after_fault).unwrap_or_default()
     }
 
     /// Takes the stream's name. A node that hands the pull over may hold it a moment longer.
