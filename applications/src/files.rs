@@ -96,9 +96,16 @@ impl KeyFiles {
 
     /// The keys among `all` that a node must not accept. A refused key works again once the cluster
     /// has given it another secret.
-    pub(crate) fn closed_keys(&self, all: &Keys) -> Vec<String> {
+    pub(crate) fn closed_keys(&self, state: &State, all: &Keys) -> Vec<String> {
         let refused = self.refused.iter().filter(|key| all.secret(key) == self.keys.secret(key));
-        refused.chain(&self.undeclared).cloned().collect()
+        refused.chain(&self.undeclared).cloned().chain(self.changed_withdrawn_keys(state)).collect()
+    }
+
+    /// The withdrawn keys that these files have again, but with another secret or other grants.
+    pub(crate) fn changed_withdrawn_keys(&self, state: &State) -> Vec<String> {
+        let mut keys = self.fingerprints(state);
+        keys.retain(|key, fingerprint| state.withdrawn_keys.refuses(key, *fingerprint));
+        keys.into_keys().collect()
     }
 
     /// The application of a file's key, by its section or by the cluster's memory.

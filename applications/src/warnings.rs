@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::id::NodeId;
-use state_machine::{State, withdrawals};
+use state_machine::State;
 
 use crate::{
     files::{self, KeyFiles},
@@ -127,15 +127,20 @@ pub(crate) fn of_secrets(
     warnings
 }
 
-/// Of the keys that have just left the files, while putting them back still undoes that.
-pub(crate) fn of_withdrawn_keys(state: &State) -> Vec<String> {
-    let minutes = withdrawals::GRACE.as_secs() / 60;
-    let warning = |(key, _): (&str, _)| {
+/// Of the keys that have left the files, and whose things wait for their return or revocation.
+pub(crate) fn of_withdrawn_keys(files: &KeyFiles, state: &State) -> Vec<String> {
+    let changed = files.changed_withdrawn_keys(state);
+    let warning = |key: &String| {
+        if changed.contains(key) {
+            return format!(
+                "The API key {key} is refused, because it had another secret or other grants when it left the files. Put it back as it was, or give the new key another name."
+            );
+        }
         format!(
-            "The API key {key} has left the files, so its logins and links are refused. All that it has made is deleted {minutes} minutes after its removal. Put it back to keep that, or end it now with `stoa key revoke {key}`."
+            "The API key {key} has left the files, so its logins and links are refused, and its ingresses, pulls and targets are paused. Put it back to resume them, or delete them with `stoa key revoke {key}`."
         )
     };
-    state.withdrawn_keys.in_grace().map(warning).collect()
+    state.withdrawn_keys.with_things().map(warning).collect()
 }
 
 /// Of the first key on which the files of the `members` disagree.

@@ -165,6 +165,7 @@ impl Registrar {
         check_outside_key(next, &state)?;
         check_signers(next, &state)?;
         check_stored_keys(next, &state)?;
+        check_withdrawn_keys(next, &state)?;
         let kept = self.0.current.lock().kept.clone();
         check_declarations(&self.files(), next, &state, &kept)
     }
@@ -314,7 +315,7 @@ impl Shared {
         let warnings = [
             warnings::of_applications(&files, &current.conflicts, &state, &current.keyring),
             warnings::of_keys(&files, &state, master.as_ref()),
-            warnings::of_withdrawn_keys(&state),
+            warnings::of_withdrawn_keys(&files, &state),
             warnings::of_secrets(&files, &current.kept, &current.unsaved),
         ];
         let warnings = warnings.concat();
@@ -352,7 +353,7 @@ impl Current {
     /// Returns the keys in force, and notes those from which secrets are derived.
     fn update_keys(&mut self, state: &State, master: Option<&MasterKey>) -> Keys {
         let all = self.files.keys_in_force(state, master);
-        let closed = self.files.closed_keys(&all);
+        let closed = self.files.closed_keys(state, &all);
 
         let mut deriving = self.files.deriving_keys(state, &all);
         self.sealing_history = self.sealing_history.with(&deriving);
@@ -381,7 +382,7 @@ impl Basis {
             && self.api_keys == state.api_keys
             && self.applications == state.applications
             && self.operators == state.operators
-            && self.withdrawn_keys == state.withdrawn_keys
+            && self.withdrawn_keys.has_same_keys(&state.withdrawn_keys)
     }
 }
 
@@ -415,6 +416,14 @@ fn check_stored_keys(next: &KeyFiles, state: &State) -> Result<(), ConfigError> 
         key.name
     );
     Err(ConfigError::of_application(rival.as_str(), cause))
+}
+
+/// Refuses a withdrawn key that returns changed.
+fn check_withdrawn_keys(next: &KeyFiles, state: &State) -> Result<(), ConfigError> {
+    let Some(key) = next.changed_withdrawn_keys(state).pop() else { return Ok(()) };
+    let cause = "it had another secret or other grants when it left the files; put it back as it \
+                 was, or give the new key another name";
+    Err(ConfigError::of_key(&key, cause.to_owned()))
 }
 
 fn check_signers(next: &KeyFiles, state: &State) -> Result<(), ConfigError> {

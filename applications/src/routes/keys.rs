@@ -387,7 +387,8 @@ impl Customers {
     fn describe(&self, name: &str) -> ApiKey {
         let (files, state) = (self.registrar.files(), self.api.log.state());
         let Some(stored) = state.api_keys.get(name) else {
-            let is_valid = files.keys.contains(name) || state.api_keys.is_in_files(name);
+            let is_filed = files.keys.contains(name) || state.api_keys.is_in_files(name);
+            let is_valid = is_filed && !state.withdrawn_keys.contains(name);
             return ApiKey {
                 name: name.to_owned(),
                 application: files.owner_of(&state, name).map(|owner| owner.to_string()),

@@ -86,8 +86,10 @@ async fn set(
     api.log.linearizable().await?;
     // An older node would not know the job, and stream keys would be stored in clear.
     api.log.require_rule(Rule::StreamForwarding)?;
-    let before = job_of(&api, &stream).and_then(|job| job.spec::<ForwardingJob>());
-    let before = before.unwrap_or_default();
+    // The targets of a withdrawn API key cannot be kept by id, since it may have leaked.
+    let is_active = |job: &Job| !api.log.state().withdrawn_keys.has_paused_job(&job.id);
+    let before = job_of(&api, &stream).filter(is_active);
+    let before = before.and_then(|job| job.spec::<ForwardingJob>()).unwrap_or_default();
     let targets = store(&api, &request.caller.key, &given, &before).await?;
 
     // The list ends with the maker of any target in it.

@@ -245,7 +245,7 @@ rules! {
     6 Chat BlockedNotUnread "A message in a group does not count as unread for those who have blocked its sender.";
 
     // withdrawals
-    7 Access RemovalWithdraws "An API key that has left the files of all nodes ends as if revoked, and an application that has left them is suspended.";
+    7 Access RemovalWithdraws "An API key that has left the files of all nodes is suspended with all that it has made, and so is an application that has left them.";
     7 Calls VerifiedSessionsEnd "A call under a verified name ends with its account's tokens, also after a move into another meeting.";
 
     // doors

@@ -208,23 +208,23 @@ pub fn apply_at_level(
     command: &ChatCommand,
     batch: &mut Batch,
 ) -> Result<CommandOutput, Reject> {
-    apply_with_applications(view, at, level, &|_| false, command, batch)
+    apply_with_refusals(view, at, level, &|_, _| None, command, batch)
 }
 
-/// As [`apply_at_level`]. The scheduled messages of a user whose application `is_shut_out` fail.
+/// As [`apply_at_level`]. A scheduled message that is due fails if `refusal` gives a reason.
 ///
 /// # Errors
 /// As there.
-pub fn apply_with_applications(
+pub fn apply_with_refusals(
     view: &dyn View,
     at: LogTime,
     level: Level,
-    is_shut_out: &dyn Fn(&proto::im::UserId) -> bool,
+    refusal: &dyn Fn(&proto::im::UserId, proto::im::ClientKey) -> Option<Reject>,
     command: &ChatCommand,
     batch: &mut Batch,
 ) -> Result<CommandOutput, Reject> {
     let mut tx = Tx::new(view, batch, at, level);
-    tx.is_shut_out = is_shut_out;
+    tx.refusal = refusal;
     let reply = dispatch(&mut tx, command)?;
     group::channel::follow_events(&mut tx);
     member_index::follow_events(&mut tx);

@@ -137,8 +137,8 @@ pub(crate) fn on_due(tx: &mut Tx<'_>, user: &UserId, key: ClientKey) -> usize {
     // In a thread, each who is mentioned gets a cursor.
     let rows = ROWS_EACH + thread_cursor::ROWS_EACH * scheduled.send.options.mentions.users.len();
     let sent = tx.attempt(|tx| {
-        if (tx.is_shut_out)(user) {
-            return Err(Reject::ApplicationSuspended);
+        if let Some(reject) = (tx.refusal)(user, key) {
+            return Err(reject);
         }
         let sender = VerifiedActor::without_token(tx, user, scheduled.by_backend)?;
         message::send(tx, &sender, &scheduled.send, SendTiming::Scheduled)

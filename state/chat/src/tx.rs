@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use proto::{
     im::{
-        ChatEvent, Entity, Reject, UserId,
+        ChatEvent, ClientKey, Entity, Reject, UserId,
         account::{Account, AccountCounts, Settings},
         conversation::ChangeHead,
         id::UserSeq,
@@ -95,8 +95,8 @@ pub(crate) struct Tx<'a> {
     pub(crate) at: LogTime,
     /// The feature level whose rules apply.
     pub(crate) level: Level,
-    /// Whether a user's application is suspended or deleted.
-    pub(crate) is_shut_out: &'a dyn Fn(&UserId) -> bool,
+    /// Why a scheduled message must not be sent, for reasons that other domains know.
+    pub(crate) refusal: &'a dyn Fn(&UserId, ClientKey) -> Option<Reject>,
 }
 
 impl View for Tx<'_> {
@@ -123,7 +123,7 @@ impl<'a> Tx<'a> {
     /// Begins.
     pub(crate) fn new(base: &'a dyn View, earlier: &'a Batch, at: LogTime, level: Level) -> Self {
         let (own, events) = (Batch::new(), Vec::new());
-        Self { base, earlier, own, events, at, level, is_shut_out: &|_| false }
+        Self { base, earlier, own, events, at, level, refusal: &|_, _| None }
     }
 
     /// Ends: what was written and what happened.
@@ -138,7 +138,7 @@ impl<'a> Tx<'a> {
     ) -> Result<T, Reject> {
         let nothing = Batch::new();
         let mut inner = Tx::new(&*self, &nothing, self.at, self.level);
-        inner.is_shut_out = self.is_shut_out;
+        inner.refusal = self.refusal;
         let done = step(&mut inner)?;
 
         let (written, events) = inner.finish();

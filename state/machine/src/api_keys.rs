@@ -71,7 +71,7 @@ pub enum ApiKeyCommand {
     Revoke { name: String, application: Option<ApplicationName> },
     /// These keys were used at these times.
     NoteUses(Vec<(String, LogTime)>),
-    /// Does what is due for the keys and applications that have left the files.
+    /// Withdraws the applications that had left the files before the level rose.
     SettleWithdrawals,
     /// Keeps those of these settings that are new. They are sealed under this master key.
     KeepSettings { master: Fingerprint, settings: Vec<SealedSetting> },
@@ -125,6 +125,10 @@ impl Domain for ApiKeys {
             }
             ApiKeyCommand::Create(key) => create(tx, key)?,
             ApiKeyCommand::Import(key) if tx.state().api_keys.get(&key.name).is_some() => {}
+            ApiKeyCommand::Import(key) if tx.state().withdrawn_keys.contains(&key.name) => {
+                let message = "this key has left the files; first put it back as it was";
+                return Err(NodeError::new(ErrorCode::PreconditionFailed, message));
+            }
             ApiKeyCommand::Import(key) => store(tx, key)?,
             ApiKeyCommand::SetGrants { name, grants } => {
                 let (key, _) = valid(tx, &name)?;
@@ -142,7 +146,7 @@ impl Domain for ApiKeys {
                 uses.into_iter().for_each(|(name, at)| note_use(tx, name, Some(at)));
                 return Ok(());
             }
-            ApiKeyCommand::SettleWithdrawals => withdrawals::settle(tx),
+            ApiKeyCommand::SettleWithdrawals => {}
         }
         withdrawals::follow_keys(tx, &before);
         tx.emit::<Self>(vec![()]);
@@ -175,7 +179,7 @@ impl Domain for ApiKeys {
             previous.any(|(_, until)| *until <= tick.now)
         };
         let over = tick.state.api_keys.all().filter(is_over);
-        let is_due = withdrawals::is_due(tick.state, tick.now);
+        let is_due = withdrawals::is_due(tick.state);
         over.map(|key| ApiKeyCommand::EndOverlap(key.name.clone()))
             .chain(is_due.then_some(ApiKeyCommand::SettleWithdrawals))
             .collect()

@@ -63,14 +63,16 @@ impl Domain for Chat {
 
     fn apply(tx: &mut Transaction<'_>, command: ChatCommand) -> Result<ChatReply, Reject> {
         let applications = tx.state().applications.clone();
-        let is_shut_out = |user: &UserId| applications.is_shut_out(user.as_str());
-        let output = state_chat::apply_with_applications(
-            tx.rows,
-            tx.at,
-            tx.level,
-            &is_shut_out,
-            &command,
-            tx.batch,
+        let withdrawn = tx.state().withdrawn_keys.clone();
+        let refusal = |user: &UserId, key| {
+            if applications.is_shut_out(user.as_str()) {
+                return Some(Reject::ApplicationSuspended);
+            }
+            let thing = || Thing::ScheduledMessage(user.clone(), key);
+            withdrawn.has_paused(thing).then_some(Reject::SessionEnded)
+        };
+        let output = state_chat::apply_with_refusals(
+            tx.rows, tx.at, tx.level, &refusal, &command, tx.batch,
         )?;
         // One `Expire` brings only some of a large community's members into a channel.
         let is_join = |event: &ChatEvent| matches!(event, ChatEvent::Joined { .. });

@@ -32,7 +32,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Domain, Growth, State, Table, Tick, Transaction, Unreadable, key, standing_table,
-    table::encode, withdrawals::restore::report,
+    table::encode,
+    withdrawals::{self, restore::report},
 };
 
 /// Most makers of one thing. A further one takes the place of the earliest.
@@ -41,6 +42,12 @@ const MAKERS_MAX: usize = 16;
 const ENDED_MAX: usize = 64;
 /// Things of one maker that are counted in the answer to its ending.
 const COUNTED_MAX: usize = 100_000;
+
+/// The first bytes in the encodings of [`Thing::ScheduledMessage`], [`Thing::Ingress`] and
+/// [`Thing::Job`], which act without a request.
+const PAUSING_KINDS: [u8; 3] = [1, 5, 8];
+/// Those of [`Thing::Egress`] and [`Thing::AutoEgress`].
+const EGRESS_KINDS: [u8; 2] = [6, 7];
 
 /// By thing.
 const PROVENANCES: Table<Provenance> = Table::of::<Endings>(0);
@@ -199,6 +206,11 @@ impl Maker {
 }
 
 impl Thing {
+    /// Whether it acts without a request, and so must pause while its key is withdrawn.
+    pub(crate) const fn can_pause(&self) -> bool {
+        matches!(self, Self::ScheduledMessage(..) | Self::Ingress(_) | Self::Job { .. })
+    }
+
     /// What several of its kind are called in the API.
     const fn kind(&self) -> &'static str {
         match self {
@@ -309,6 +321,22 @@ pub fn count_made(rows: &dyn View, maker: &Maker) -> BTreeMap<String, u64> {
     counts
 }
 
+/// Whether a maker has any thing.
+pub(crate) fn has_things(rows: &dyn View, maker: &Maker) -> bool {
+    !MADE.list(rows, &maker.key(), 1).is_empty()
+}
+
+/// A maker's things that [can pause](Thing::can_pause).
+pub(crate) fn pausing_things_of(rows: &dyn View, maker: &Maker) -> Vec<Thing> {
+    things_of(rows, maker, &PAUSING_KINDS)
+}
+
+/// A maker's things of some kinds. Its other things, of which there may be millions, are not read.
+fn things_of(rows: &dyn View, maker: &Maker, kinds: &[u8]) -> Vec<Thing> {
+    let of_kind = |kind: &u8| MADE.list(rows, &[maker.key(), vec![*kind]].concat(), usize::MAX);
+    kinds.iter().flat_map(of_kind).collect()
+}
+
 /// Notes that the request of this transaction has made a thing. The makers of an earlier one with
 /// its name no longer count.
 pub fn note(tx: &mut Transaction<'_>, thing: &Thing) {
@@ -349,6 +377,7 @@ fn set_provenance(tx: &mut Transaction<'_>, thing: &Thing, provenance: Provenanc
     before.0.iter().for_each(|maker| MADE.remove(tx, &row_of(maker)));
     after.0.iter().for_each(|maker| MADE.put(tx, &row_of(maker), thing));
     PROVENANCES.put_or_remove(tx, &name, &after);
+    withdrawals::follow_makers(tx, thing, &after);
 }
 
 /// Ends all that a maker has made. An operator is named with the beginning of its span.
@@ -369,16 +398,23 @@ pub(crate) fn end_participant(tx: &mut Transaction<'_>, meeting: &RoomName, iden
 /// Follows a wrapped command. Its maker may have ended after the request's token was checked.
 pub(crate) fn end_latecomers(tx: &mut Transaction<'_>) {
     for maker in mem::take(&mut tx.provenance).0 {
-        let withdrawn = &tx.state().withdrawn_keys;
-        let is_in_grace = matches!(&maker, Maker::Key(name) if withdrawn.is_in_grace(name));
-        if maker.has_ended(tx.state()) && !is_in_grace {
+        if matches!(&maker, Maker::Key(name) if tx.state().withdrawn_keys.contains(name)) {
+            end_egresses_of(tx, &maker);
+        } else if maker.has_ended(tx.state()) {
             end_page(tx, &maker);
         }
     }
 }
 
+/// Stops a maker's egresses, and its requests for automatic ones.
+pub(crate) fn end_egresses_of(tx: &mut Transaction<'_>, maker: &Maker) {
+    for thing in things_of(tx, maker, &EGRESS_KINDS) {
+        end_thing(tx, &thing);
+    }
+}
+
 /// Has the domain of a thing remove it.
-pub(crate) fn end_thing(tx: &mut Transaction<'_>, thing: &Thing) {
+fn end_thing(tx: &mut Transaction<'_>, thing: &Thing) {
     forget(tx, thing);
     tx.domains.iter().for_each(|domain| (domain.follow_ending)(tx, thing));
 }
@@ -389,7 +425,7 @@ fn end_page(tx: &mut Transaction<'_>, maker: &Maker) {
         end_thing(tx, &thing);
     }
 
-    if !MADE.list(tx, &name, 1).is_empty() {
+    if has_things(tx, maker) {
         UNFINISHED.put(tx, &name, maker);
         tx.wake_leader();
     } else if UNFINISHED.get(tx, &name).is_some() {

@@ -255,6 +255,17 @@ pub fn end_with_makers(tx: &mut Transaction<'_>, meeting: &RoomName) {
     delete_all(tx, ids);
 }
 
+/// Tells the nodes that an ingress is paused or resumed, and puts a paused one out of its room.
+pub(crate) fn announce_pause_or_resume(tx: &mut Transaction<'_>, id: &IngressId) {
+    let Some(ingress) = tx.state().ingresses.ingress(id).cloned() else { return };
+    if let IngressState::Live { participant } = &ingress.state
+        && tx.state().withdrawn_keys.has_paused_ingress(id)
+    {
+        tx.emit::<Rooms>(vec![RoomDomainEvent::Dismissed(participant.clone())]);
+    }
+    tx.emit::<Ingresses>(vec![IngressEvent { kind: EventKind::Changed, ingress, dismissed: None }]);
+}
+
 fn delete_all(tx: &mut Transaction<'_>, ids: Vec<IngressId>) {
     for ingress in ids {
         // Never rejected: the ingress exists.

@@ -193,8 +193,10 @@ impl LiveApi {
             | Input::ViewedStream { .. }
             | Input::Url { .. } => false,
         };
-        let found = self.log.state().ingresses.ingresses().find(is_it).cloned();
-        let guest = found.ok_or(AuthError::Malformed)?.guest;
+        let state = self.log.state();
+        let found = state.ingresses.ingresses().find(is_it);
+        let found = found.filter(|one| !state.withdrawn_keys.has_paused_ingress(&one.id));
+        let guest = found.ok_or(AuthError::Malformed)?.guest.clone();
         self.log.require_active(guest.room.as_str())?;
         Ok(Caller(claims(guest, self.clock.now().as_secs())))
     }

@@ -134,8 +134,9 @@ impl Forwarder {
     /// The targets of a stream's job, and then its automatic ones that are not among those.
     fn targets_of(&self, stream: &StreamName) -> Vec<StreamTarget> {
         let id = JobId::of::<ForwardingJob>(stream.as_str());
-        let requested = self.log.state().jobs.get(&id).and_then(|job| job.spec::<ForwardingJob>());
-        let mut targets = requested.unwrap_or_default();
+        let state = self.log.state();
+        let job = state.jobs.get(&id).filter(|_| !state.withdrawn_keys.has_paused_job(&id));
+        let mut targets = job.and_then(|job| job.spec::<ForwardingJob>()).unwrap_or_default();
 
         let automatic = self.automatic.borrow().get(stream).map(|it| it.targets.clone());
         for target in automatic.into_iter().flatten().map(|url| Target { url }) {

@@ -10,7 +10,7 @@ use proto::{
 use state_machine::{State, ingress::Ingresses};
 use tokio::sync::watch;
 
-/// Every enabled ingress.
+/// Every ingress that is enabled and not paused.
 pub(super) type IngressTargets = BTreeMap<IngressId, IngressTarget>;
 
 /// A stream that is to be in a room while it is sent.
@@ -29,7 +29,7 @@ pub(super) fn follow(mut updates: Subscription<Ingresses>) -> watch::Receiver<In
         while !targets.is_closed() {
             match updates.next().await {
                 Update::Events { events, .. } => {
-                    events.iter().for_each(|one| on_event(&targets, one));
+                    events.iter().for_each(|one| on_event(&targets, updates.state(), one));
                 }
                 Update::Gap => _ = targets.send_replace(all(updates.state())),
             }
@@ -40,11 +40,12 @@ pub(super) fn follow(mut updates: Subscription<Ingresses>) -> watch::Receiver<In
 
 fn on_event(
     targets: &watch::Sender<IngressTargets>,
+    state: &State,
     IngressEvent { kind: what, ingress, .. }: &IngressEvent,
 ) {
-    let (id, room, state) = (&ingress.id, &ingress.guest.room, &ingress.state);
-    tracing::info!(ingress = %id, %room, ?what, ?state, "ingress");
-    let target = target_of(ingress).filter(|_| *what != EventKind::Deleted);
+    let (id, room) = (&ingress.id, &ingress.guest.room);
+    tracing::info!(ingress = %id, %room, ?what, state = ?ingress.state, "ingress");
+    let target = target_of(state, ingress).filter(|_| *what != EventKind::Deleted);
     targets.send_if_modified(|targets| match target {
         Some(target) => targets.insert(id.clone(), target.clone()) != Some(target),
         None => targets.remove(id).is_some(),
@@ -52,10 +53,14 @@ fn on_event(
 }
 
 pub(super) fn all(state: &State) -> IngressTargets {
-    state.ingresses.ingresses().filter_map(|one| Some((one.id.clone(), target_of(one)?))).collect()
+    let with_id = |one: &Ingress| Some((one.id.clone(), target_of(state, one)?));
+    state.ingresses.ingresses().filter_map(with_id).collect()
 }
 
-fn target_of(ingress: &Ingress) -> Option<IngressTarget> {
+fn target_of(state: &State, ingress: &Ingress) -> Option<IngressTarget> {
+    if state.withdrawn_keys.has_paused_ingress(&ingress.id) {
+        return None;
+    }
     let has_lost_access =
         matches!(ingress.input, Input::ViewedStream { .. }) && ingress.is_finished();
     let stream = ingress.stream().filter(|_| ingress.guest.enabled && !has_lost_access)?;

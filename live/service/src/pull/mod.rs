@@ -163,9 +163,10 @@ impl Pulls {
             let is_retired = |spec| self.worker.keys.is_retired(stream, &spec);
             (job.lease().is_none() && self.worker.source_of(&job).is_none())
                 || job.spec::<PullJob>().is_some_and(is_retired)
+                || self.jobs.queue.log().state().withdrawn_keys.has_paused_job(&job.id)
         };
         if self.jobs.queue.job(stream).is_some_and(is_orphan) {
-            // Its secret was rotated away.
+            // Its secret was rotated away, or its API key is withdrawn.
             self.jobs
                 .submit_for(provenance, &jobs::put::<PullJob>(stream, &sealed, policy))
                 .await?;

@@ -332,8 +332,7 @@ fn a_node_that_has_missed_the_removal_of_a_key_is_a_finding() {
 
         three.reload(json!({})).await;
         pass(10 * SECOND).await;
-        let found = warnings(&one.operator()).await;
-        assert!(!found.contains("accepts") && found.contains("key-of-old has left"), "{found}");
+        assert!(!warnings(&one.operator()).await.contains("key-of-old"));
         assert_eq!(listed(&one, &json!("key-of-old")).await["state"], "removed");
     });
 }

@@ -1,18 +1,17 @@
 //! What a revoked API key or a departed operator has set up ends, and what others have stays.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, net::TcpListener};
 
 use serde_json::{Value, json};
-use state_machine::withdrawals::GRACE;
 
 use super::{exchanges::sign_in, sequences::string, telephone::Carrier, validate};
 use crate::{
     chat::support::{column, refresh},
     files::upload,
     harness::{
-        API_KEY, API_SECRET, Answer, ChatSocket, Client, MINUTE, Node, RtmpSession, SECOND,
-        SignalSocket, StandIn, World, claims_of, join_claims, join_token, new_cmid, now_ms, pass,
-        sign, simulate, skip, text, until,
+        API_KEY, API_SECRET, Answer, ChatSocket, Client, MINUTE, Node, RtmpConnection, RtmpSession,
+        SECOND, SignalSocket, StandIn, World, claims_of, join_claims, join_token, new_cmid, now_ms,
+        pass, sign, simulate, skip, skip_to_today, text, until,
     },
 };
 
@@ -318,7 +317,7 @@ fn an_operators_things_end_when_it_is_disabled_or_demoted_and_not_with_a_new_pas
 }
 
 #[test]
-fn a_key_that_leaves_the_file_ends_all_that_it_has_made() {
+fn a_key_that_leaves_the_file_suspends_all_that_it_has_made_until_it_is_revoked() {
     simulate(async |world| {
         let site = Site::start(world).await;
         let mut things = Things::make(&site, &site.back_end(LEAKED_KEY), "leaked").await;
@@ -339,37 +338,129 @@ fn a_key_that_leaves_the_file_ends_all_that_it_has_made() {
         assert_eq!(things.working(&site).await, kept.into());
         of_key.assert_all_work(&site).await;
 
-        skip(GRACE).await;
-        pass(5 * SECOND).await;
+        skip(30 * MINUTE).await;
+        assert_eq!(things.working(&site).await, kept.into());
+
+        site.revoke(LEAKED_KEY).await;
         things.assert_all_ended(&site).await;
     });
 }
 
 #[test]
-fn a_key_that_is_put_back_in_time_keeps_its_logins_unless_it_has_another_secret() {
+fn a_key_gets_its_logins_back_when_it_returns_but_not_with_another_secret() {
     simulate(async |world| {
         let site = Site::start(world).await;
+        let node = &site.node;
         let login = log_in(&site.back_end(LEAKED_KEY), "bob", "phone").await;
-        let status =
-            async || site.bearer(&login["accessToken"]).get("/v1/conversations").await.status;
+        node.enroll(["ada"]).await;
+        site.back_end(LEAKED_KEY).post("/v1/scheduled?as=ada", later("unsent")).ok().await;
 
         let reload = site.remove_leaked_key_from_file().await;
         assert!(reload["warnings"].to_string().contains("a-leaked has left"), "{reload}");
-        site.node.restart().await;
-        assert_eq!(status().await, 401);
-        assert_eq!(refresh(&site.node, &login).await.status, 401);
+        node.restart().await;
+        assert_eq!(site.bearer(&login["accessToken"]).get("/v1/conversations").await.status, 401);
+        skip(120 * MINUTE).await;
+        let listed = node.backend().get("/v1/scheduled?as=ada").ok().await;
+        assert_eq!(column(&listed["messages"], "failure/name"), json!(["SessionEnded"]));
 
-        site.node.reload(site.config.clone()).await;
-        skip(GRACE).await;
-        pass(5 * SECOND).await;
-        assert_eq!(status().await, 200);
-        let login = refresh(&site.node, &login).ok().await;
-
-        site.remove_leaked_key_from_file().await;
         let mut config = site.config.clone();
         config["keys"][LEAKED_KEY] = API_SECRET.repeat(2).into();
-        site.node.reload(config).await;
-        assert_eq!(refresh(&site.node, &login).await.status, 401);
+        node.write_config(config);
+        let refusal = node.operator().post("/v1/config/reload", Value::Null).await;
+        assert!(refusal.text().contains("put it back as it was"), "{refusal:?}");
+        node.restart().await;
+        pass(5 * SECOND).await;
+        assert_eq!(refresh(node, &login).await.status, 401);
+        let rotation = node.operator().post("/v1/keys/a-leaked/rotate", json!({})).await;
+        assert_eq!(rotation.status, 412, "{rotation:?}");
+
+        let reload = node.reload(site.config.clone()).await;
+        assert!(!reload.to_string().contains(LEAKED_KEY), "{reload}");
+        refresh(node, &login).ok().await;
+    });
+}
+
+/// Sends sound for a second, and returns whether the encoder is still connected.
+async fn stays(encoder: &mut RtmpConnection) -> bool {
+    for _ in 0..5 {
+        encoder.speak();
+        pass(SECOND / 5).await;
+    }
+    encoder.is_open()
+}
+
+/// The address of an encoder, from a server's URL and a stream key.
+fn push_url(server: &Value, key: &Value) -> Value {
+    format!("{}/{}", string(server), string(key)).into()
+}
+
+#[test]
+fn the_ingress_and_the_pull_of_a_key_pause_while_it_is_missing_from_the_file() {
+    simulate(async |world| {
+        let site = Site::start(world).await;
+        let leaked = site.back_end(LEAKED_KEY);
+        let ingress = leaked.post("/v1/rooms/hall/ingress", json!({})).ok().await;
+        let url = push_url(&ingress["url"], &ingress["streamKey"]);
+        let mut encoder = RtmpConnection::push(&url).await.unwrap();
+        assert!(stays(&mut encoder).await);
+        let pull = json!({ "stream": "news", "source": format!("{}/news.flv", site.server.url()) });
+        leaked.post("/v1/streams", pull).ok().await;
+        site.server.call("the pull", |call| call.path == "/news.flv").await;
+
+        site.remove_leaked_key_from_file().await;
+        assert!(!stays(&mut encoder).await);
+        site.node.restart().await;
+        // The restarted node has another port.
+        let listed = site.back_end(API_KEY).get("/v1/rooms/hall/ingress").ok().await;
+        let url = push_url(&listed["ingresses"][0]["url"], &ingress["streamKey"]);
+        let pulls = site.server.calls().len();
+        skip(30 * MINUTE).await;
+        assert!(RtmpConnection::push(&url).await.is_err());
+        assert_eq!(site.server.calls().len(), pulls);
+
+        site.node.reload(site.config.clone()).await;
+        assert!(stays(&mut RtmpConnection::push(&url).await.unwrap()).await);
+        until("the pull resumes", async || (site.server.calls().len() > pulls).then_some(())).await;
+    });
+}
+
+#[test]
+fn the_targets_of_a_key_get_nothing_while_it_is_missing_from_the_file() {
+    simulate(async |world| {
+        skip_to_today().await;
+        let site = Site::start(world).await;
+        let platform = TcpListener::bind("127.0.0.1:0").unwrap();
+        platform.set_nonblocking(true).unwrap();
+        let url = format!("rtmp://{}/live/theirs", platform.local_addr().unwrap());
+        let targets = json!({ "targets": [{ "url": url }] });
+        site.back_end(LEAKED_KEY).put("/v1/streams/show/targets", targets).ok().await;
+        site.server.answer(|_: &_| Answer::status(200));
+        let phone = json!({ "kind": "PUSH_KIND_WEBHOOK", "token": "theirs" });
+        site.back_end(LEAKED_KEY).put("/v1/push/targets/phone?as=bob", phone).ok().await;
+        let [ada] = site.node.enroll(["ada"]).await;
+        let say = async |words: &str| {
+            let message = json!({ "content": text(words) });
+            ada.post("/v1/conversations/c:ada:bob/messages", message).ok().await;
+        };
+
+        site.remove_leaked_key_from_file().await;
+        let links = site.back_end(API_KEY).post("/v1/streams/show/links", json!({})).ok().await;
+        let url = push_url(&links["server"], &links["streamKey"]);
+        let mut encoder = RtmpConnection::push(&url).await.unwrap();
+        say("a secret").await;
+        for _ in 0..5 {
+            assert!(stays(&mut encoder).await);
+        }
+        assert!(platform.accept().is_err());
+        assert!(site.server.calls().is_empty());
+
+        site.node.reload(site.config.clone()).await;
+        assert!(stays(&mut encoder).await);
+        until("the stream's push", async || platform.accept().ok()).await;
+        say("welcome back").await;
+        site.server
+            .call("the notification", |call| call.json.to_string().contains("welcome back"))
+            .await;
     });
 }
 

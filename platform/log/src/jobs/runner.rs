@@ -282,10 +282,13 @@ impl Attempts {
         job.lease().filter(|lease| self.keeper.holds(*lease)).map(|lease| lease.epoch)
     }
 
+    /// Whether a job must rest, because its application is shut out or its API key is withdrawn.
     fn is_shut_out(&self, job: &Job) -> bool {
         let state = self.log.state();
-        state.applications.has_shut_out()
-            && self.worker.beneficiary(job).is_some_and(|it| state.applications.is_shut_out(&it))
+        let is_owner_shut_out =
+            || self.worker.beneficiary(job).is_some_and(|it| state.applications.is_shut_out(&it));
+        state.withdrawn_keys.has_paused_job(&job.id)
+            || (state.applications.has_shut_out() && is_owner_shut_out())
     }
 
     fn may_claim(&self, job: &Job) -> bool {

@@ -17,6 +17,7 @@ use state_machine::{
     jobs::{self, JobPolicy, Jobs},
     key,
     web_push::Subscription,
+    withdrawals,
 };
 
 use super::{Dispatch, Push, PushEvent, id_key, progress, settings};
@@ -164,12 +165,13 @@ pub fn target(rows: &dyn View, id: &TargetId) -> Option<Target> {
     TARGETS.get(rows, &id.key())
 }
 
-/// A device's target, unless its login has expired.
+/// A device's target, unless its login has expired or the API key behind it is withdrawn.
 #[must_use]
 pub fn live_target(rows: &dyn View, id: &TargetId, now: LogTime) -> Option<Target> {
     let login = || ChatRows(rows).login(&id.user, &id.device);
     let is_live = || login().is_some_and(|login| login.expires_at > now);
-    target(rows, id).filter(|target| !target.has_login || is_live())
+    let target = target(rows, id).filter(|target| !target.has_login || is_live());
+    target.filter(|_| !withdrawals::is_suspended(rows, &id.thing()))
 }
 
 /// A user's targets, by device.

@@ -88,9 +88,11 @@ impl Domain for Jobs {
     fn apply(tx: &mut Transaction<'_>, command: JobCommand) -> Result<Self::Output, NodeError> {
         let JobCommand { job: id, action } = command;
         let before = tx.state().jobs.get(&id).cloned();
+        // Whoever puts a paused job again takes it over.
+        let is_paused = tx.state().withdrawn_keys.has_paused(|| id.thing());
         let after = match (action, before.clone()) {
             (JobAction::Put { spec, replace, .. }, Some(job))
-                if !job.is_finished() && (!replace || job.spec == spec) =>
+                if !job.is_finished() && (!replace || (job.spec == spec && !is_paused)) =>
             {
                 Some(job)
             }

@@ -1,39 +1,39 @@
 //! The API keys and applications that have left the files of all nodes.
 //!
 //! Deleting a line withdraws a right, as a revocation or a suspension does. But the line may be
-//! missing by mistake, so a withdrawal is lifted when the line returns, and deletes nothing at
-//! first:
+//! missing by mistake, for any length of time. So a withdrawal deletes nothing, and is lifted when
+//! the line returns. Only a revocation deletes what a key has made.
 //!
-//! | moment | an API key | an application |
+//! | subject | while it is withdrawn | it is lifted |
 //! |---|---|---|
-//! | it has left | all that came from it is refused, and its egresses stop | is suspended |
-//! | after [`GRACE`] | all that it has made is deleted | stays so |
-//! | it returns | what is left works again, unless the key has changed | is active again |
+//! | an API key | what came from it is refused or paused, and its egresses stop | when it returns unchanged |
+//! | an application | it is suspended | when its section or one of its keys returns |
 //!
-//! Nothing reads this table by itself. Credentials ask [`Provenance::has_ended`] or
-//! [`is_suspended`], and an application's names ask [`Application::is_active`].
-//!
-//! [`Provenance::has_ended`]: crate::endings::Provenance::has_ended
+//! Credentials ask [`Provenance::has_ended`] or [`is_suspended`], running work asks
+//! [`WithdrawnKeys::has_paused`], and an application's names ask [`Application::is_active`].
 
 pub mod restore;
 
 use alloc::{collections::BTreeMap, string::String, sync::Arc, vec, vec::Vec};
-use core::time::Duration;
 
-use proto::{id::ApplicationName, level::Rule, store::View, time::LogTime};
+use proto::{
+    id::{ApplicationName, IngressId},
+    level::Rule,
+    store::View,
+};
 use serde::{Deserialize, Serialize};
+use state_rooms::shared::SharedSet;
 
 use crate::{
     State, Table, Transaction,
     api_key_table::{ApiKeyTable, Fingerprint},
     application_table::{self, Application},
     applications::Applications,
-    endings::{self, Endings, Maker, Thing},
+    endings::{self, Endings, Maker, Provenance, Thing},
+    ingress::{self, UrlJob},
+    jobs::{JobId, JobKind as _, Jobs},
     table::encode,
 };
-
-/// How long the things of a withdrawn API key are kept, so that a mistake can be undone.
-pub const GRACE: Duration = Duration::from_mins(10);
 
 /// By subject.
 const WITHDRAWALS: Table<Withdrawal> = Table::of::<Endings>(3);
@@ -49,15 +49,27 @@ enum Subject {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Withdrawal {
     subject: Subject,
-    /// When a key's things are deleted. `None`: that has begun, or the subject is no key.
-    deletes_at: Option<LogTime>,
     /// The fingerprints that the nodes last reported for a key.
     fingerprints: Vec<Fingerprint>,
+    /// Whether a key has left stored things behind.
+    has_things: bool,
 }
 
-/// The withdrawn API keys by name, in memory. A clone shares them.
+impl Withdrawal {
+    /// Whether a key of the same name with this fingerprint lifts it. Whoever has replaced a leaked
+    /// secret must not bring back what was made with it.
+    fn is_lifted_by(&self, fingerprint: Fingerprint) -> bool {
+        !self.has_things || self.fingerprints.contains(&fingerprint)
+    }
+}
+
+/// The withdrawn API keys and their paused things, in memory. A clone shares them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct WithdrawnKeys(Arc<BTreeMap<String, Withdrawal>>);
+pub struct WithdrawnKeys {
+    by_name: Arc<BTreeMap<String, Withdrawal>>,
+    /// The encodings of their things that [can pause](Thing::can_pause).
+    paused: SharedSet<Vec<u8>>,
+}
 
 impl WithdrawnKeys {
     pub(crate) fn read(rows: &dyn View) -> Self {
@@ -66,28 +78,66 @@ impl WithdrawnKeys {
             Subject::Application(_) => None,
         };
         let all = WITHDRAWALS.list(rows, &[], usize::MAX);
-        Self(Arc::new(all.into_iter().filter_map(of_key).collect()))
+        let by_name: BTreeMap<_, _> = all.into_iter().filter_map(of_key).collect();
+
+        let mut paused = SharedSet::default();
+        for name in by_name.keys() {
+            let things = endings::pausing_things_of(rows, &Maker::Key(name.clone()));
+            paused.extend(things.iter().map(encode));
+        }
+        Self { by_name: Arc::new(by_name), paused }
     }
 
     /// Whether the key of this name is withdrawn.
     #[must_use]
     pub fn contains(&self, key: &str) -> bool {
-        self.0.contains_key(key)
+        self.by_name.contains_key(key)
     }
 
     /// The names of all.
     pub fn names(&self) -> impl Iterator<Item = &String> {
-        self.0.keys()
+        self.by_name.keys()
     }
 
-    /// The names of the keys whose things are not deleted yet, each with the time of that.
-    pub fn in_grace(&self) -> impl Iterator<Item = (&str, LogTime)> {
-        self.0.iter().filter_map(|(name, row)| Some((name.as_str(), row.deletes_at?)))
+    /// The names of those that have left stored things behind.
+    pub fn with_things(&self) -> impl Iterator<Item = &String> {
+        self.by_name.iter().filter(|(_, row)| row.has_things).map(|(name, _)| name)
     }
 
-    /// Whether a key is withdrawn, and its things are not deleted yet.
-    pub(crate) fn is_in_grace(&self, key: &str) -> bool {
-        self.0.get(key).is_some_and(|row| row.deletes_at.is_some())
+    /// Whether both have the same keys. Unlike `==`, it does not compare their things.
+    #[must_use]
+    pub fn has_same_keys(&self, other: &Self) -> bool {
+        self.by_name == other.by_name
+    }
+
+    /// Whether a key of the files stays withdrawn, because it has changed since it left them.
+    #[must_use]
+    pub fn refuses(&self, key: &str, fingerprint: Fingerprint) -> bool {
+        self.by_name.get(key).is_some_and(|row| !row.is_lifted_by(fingerprint))
+    }
+
+    /// Whether an ingress, a job or a scheduled message came from a withdrawn key. `thing` is not
+    /// called while nothing is paused.
+    pub fn has_paused(&self, thing: impl FnOnce() -> Thing) -> bool {
+        !self.paused.is_empty() && self.paused.contains(&encode(&thing()))
+    }
+
+    /// The same for an ingress.
+    #[must_use]
+    pub fn has_paused_ingress(&self, id: &IngressId) -> bool {
+        self.has_paused(|| Thing::Ingress(id.clone()))
+    }
+
+    /// The same for a job. The pull of an ingress's URL pauses with that ingress.
+    #[must_use]
+    pub fn has_paused_job(&self, id: &JobId) -> bool {
+        self.has_paused(|| {
+            if id.kind == UrlJob::KIND {
+                Thing::Ingress(id.name.as_str().into())
+            } else {
+                id.thing()
+            }
+        })
     }
 }
 
@@ -107,20 +157,30 @@ fn has_row(rows: &dyn View, subject: &Subject) -> bool {
     WITHDRAWALS.get(rows, &encode(subject)).is_some()
 }
 
-/// Whether [`settle`] has something to do.
-pub(crate) fn is_due(state: &State, now: LogTime) -> bool {
-    state.withdrawn_keys.in_grace().any(|(_, deletes_at)| deletes_at <= now)
-        || state.applications.all().any(|own| own.is_withdrawn != has_left(state, own))
+/// Whether an application had left the files before the level rose, and is not withdrawn yet.
+pub(crate) fn is_due(state: &State) -> bool {
+    state.applications.all().any(|own| own.is_withdrawn != has_left(state, own))
 }
 
-/// Deletes the things of the keys whose grace is over.
-pub(crate) fn settle(tx: &mut Transaction<'_>) {
-    let withdrawn = tx.state().withdrawn_keys.clone();
-    for (name, row) in withdrawn.0.iter() {
-        if row.deletes_at.is_some_and(|deletes_at| deletes_at <= tx.at) {
-            set_key(tx, name, Some(Withdrawal { deletes_at: None, ..row.clone() }));
-            endings::end(tx, &Maker::Key(name.clone()));
-        }
+/// Pauses or resumes a thing whose makers have changed, or are withdrawn or back.
+pub(crate) fn follow_makers(tx: &mut Transaction<'_>, thing: &Thing, makers: &Provenance) {
+    let withdrawn = &tx.state().withdrawn_keys;
+    let must_pause = thing.can_pause() && makers.keys().any(|key| withdrawn.contains(key));
+    if must_pause == withdrawn.has_paused(|| thing.clone()) {
+        return;
+    }
+
+    let paused = &mut tx.state_mut().withdrawn_keys.paused;
+    if must_pause {
+        paused.insert(encode(thing));
+    } else {
+        paused.remove(&encode(thing));
+    }
+
+    if let Thing::Ingress(id) = thing {
+        ingress::announce_pause_or_resume(tx, id);
+    } else if let Thing::Job { kind, name } = thing {
+        tx.emit::<Jobs>(vec![JobId { kind: kind.clone(), name: name.clone() }]);
     }
 }
 
@@ -133,13 +193,10 @@ pub(crate) fn follow_keys(tx: &mut Transaction<'_>, before: &ApiKeyTable) {
     let after = tx.state().api_keys.clone();
     let is_known = |name: &str| after.get(name).is_some() || after.is_in_files(name);
 
-    let withdrawn = tx.state().withdrawn_keys.clone();
-    for (name, row) in withdrawn.0.iter().filter(|(name, _)| is_known(name)) {
-        set_key(tx, name, None);
-        // Whoever has replaced a leaked secret must not bring back what was made with it.
-        let is_unchanged = after.fingerprints(name).any(|own| row.fingerprints.contains(&own));
-        if !is_unchanged {
-            endings::end(tx, &Maker::Key(name.clone()));
+    let withdrawn = Arc::clone(&tx.state().withdrawn_keys.by_name);
+    for (name, row) in withdrawn.iter() {
+        if after.get(name).is_some() || after.fingerprints(name).any(|own| row.is_lifted_by(own)) {
+            set_key(tx, name, None);
         }
     }
 
@@ -152,29 +209,29 @@ pub(crate) fn follow_keys(tx: &mut Transaction<'_>, before: &ApiKeyTable) {
 }
 
 fn withdraw_key(tx: &mut Transaction<'_>, name: &str, fingerprints: Vec<Fingerprint>) {
-    let subject = Subject::Key(name.into());
-    let deletes_at = Some(tx.at + GRACE);
-    set_key(tx, name, Some(Withdrawal { subject, deletes_at, fingerprints }));
-    tx.emit::<Endings>(vec![()]);
+    let maker = Maker::Key(name.into());
+    // An egress shows a call to the outside, and cannot pause. What it has recorded is kept.
+    endings::end_egresses_of(tx, &maker);
 
-    // An egress shows a call to the outside, and cannot pause.
-    let egresses = tx.state().egresses.egresses().filter(|egress| egress.runs());
-    let running: Vec<Thing> = egresses.map(|egress| Thing::Egress(egress.id.clone())).collect();
-    for thing in running {
-        if is_suspended(tx, &thing) {
-            endings::end_thing(tx, &thing);
-        }
-    }
+    let has_things = endings::has_things(tx, &maker);
+    let subject = Subject::Key(name.into());
+    set_key(tx, name, Some(Withdrawal { subject, fingerprints, has_things }));
+    tx.emit::<Endings>(vec![()]);
 }
 
 fn set_key(tx: &mut Transaction<'_>, name: &str, row: Option<Withdrawal>) {
     let key = encode(&Subject::Key(name.into()));
     if let Some(row) = row {
         WITHDRAWALS.put(tx, &key, &row);
-        Arc::make_mut(&mut tx.state_mut().withdrawn_keys.0).insert(name.into(), row);
+        Arc::make_mut(&mut tx.state_mut().withdrawn_keys.by_name).insert(name.into(), row);
     } else {
         WITHDRAWALS.remove(tx, &key);
-        Arc::make_mut(&mut tx.state_mut().withdrawn_keys.0).remove(name);
+        Arc::make_mut(&mut tx.state_mut().withdrawn_keys.by_name).remove(name);
+    }
+
+    for thing in endings::pausing_things_of(tx, &Maker::Key(name.into())) {
+        let makers = endings::provenance_of(tx, &thing);
+        follow_makers(tx, &thing, &makers);
     }
 }
 
@@ -193,7 +250,7 @@ pub(crate) fn follow_applications(tx: &mut Transaction<'_>) {
         let subject = Subject::Application(application.name.clone());
         let key = encode(&subject);
         if is_withdrawn {
-            let row = Withdrawal { subject, deletes_at: None, fingerprints: Vec::new() };
+            let row = Withdrawal { subject, fingerprints: Vec::new(), has_things: false };
             WITHDRAWALS.put(tx, &key, &row);
         } else {
             WITHDRAWALS.remove(tx, &key);

@@ -148,7 +148,6 @@ impl<'a> Kit<'a> {
 
     fn add_of_cluster(&mut self, kind: Kind, ties: &[Tie], trial: Trial) {
         let maker = match self.maker {
-            Maker::Key(key) if kind == Kind::IngressKey => Some(Tie::KeptKey(key)),
             Maker::Key(key) => Some(Tie::Key(key)),
             Maker::Operator(operator) => Some(self.model.operator(operator)),
             Maker::Password => None,

@@ -54,8 +54,6 @@ pub(super) struct ApiKey {
     /// To a grant that none of the credentials has.
     pub(super) is_limited: bool,
     pub(super) is_revoked: bool,
-    /// It has left the files, and its things may not be deleted yet.
-    pub(super) is_in_grace: bool,
 }
 
 #[derive(Default)]
@@ -91,8 +89,6 @@ pub(super) enum Tie {
     Line { key: KeyId, line: usize },
     /// This key has made it, and it ends when the key is revoked or leaves the files.
     Key(KeyId),
-    /// This key has made it, and a removal from the files ends it only after a grace.
-    KeptKey(KeyId),
     /// This operator has made it.
     Operator { operator: usize, span: usize },
     /// It came from the guest account of the kit with this number.
@@ -142,10 +138,7 @@ impl Model {
             }
             Tie::Signer(key) => self.can_sign(key),
             Tie::Line { key, line } => !self.keys[key].is_revoked && self.keys[key].line == line,
-            Tie::KeptKey(key) if self.keys[key].is_in_grace && !self.keys[key].is_revoked => {
-                return Promise::Nothing;
-            }
-            Tie::Key(key) | Tie::KeptKey(key) => self.has_key(key),
+            Tie::Key(key) => self.has_key(key),
             Tie::Operator { operator, span } => self.operators[operator].span == span,
             Tie::Guest(kit) => !self.revoked_guests.contains(&kit),
             Tie::Seed { owner, seed } => self.customers[owner].seed == seed,
@@ -216,7 +209,6 @@ impl Model {
             line: 0,
             is_limited: false,
             is_revoked: false,
-            is_in_grace: false,
         });
         self.keys.len() - 1
     }

@@ -299,9 +299,7 @@ impl Cluster {
         self.model.filed.retain(|other| *other != key);
         self.reload().await;
 
-        let is_withdrawn = !self.model.stored.contains(&key);
-        self.model.keys[key].line += usize::from(is_withdrawn);
-        self.model.keys[key].is_in_grace = is_withdrawn;
+        self.model.keys[key].line += usize::from(!self.model.stored.contains(&key));
         Some(format!("key {key} is removed from the files"))
     }
 
