@@ -1,9 +1,11 @@
 //! `stoa check`: of a configuration, or of a running node.
 //!
-//! Codemap: `outside` the steps of a client; `media` its last one.
+//! Codemap: `outside` the steps of a client; `media` its last one; `upgrade_steps` what an
+//! upgrade asks of a configuration.
 
 mod media;
 mod outside;
+mod upgrade_steps;
 
 use std::{io::Write as _, path::PathBuf, time::Duration};
 
@@ -69,6 +71,9 @@ pub(crate) fn report_valid(config: &Config) -> anyhow::Result<()> {
 }
 
 fn on_this_machine(config: Config) -> anyhow::Result<Config> {
+    if let Some(steps) = upgrade_steps::describe(&config)? {
+        say(&steps)?;
+    }
     preflight::check(&config, &addresses::for_media(&config))?;
     let mut defects = defects::find(&config);
     if !config.open_access().is_empty() {
