@@ -165,7 +165,7 @@ fn an_older_cluster_gets_no_command_that_it_cannot_read() {
 
     let mut world = world_with_spam();
     world.remove(BACKEND, "zoe", None).unwrap();
-    for level in [Level::RELEASE_0_4, Level::MAX] {
+    for level in [Level::RELEASE_0_4, Level::RELEASE_0_5] {
         let mut round = Round::begin(&world.replica.rows, None).unwrap();
         let first =
             core::iter::repeat_with(|| round.step(&world.replica.rows, level)).flatten().next();
