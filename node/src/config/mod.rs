@@ -436,8 +436,13 @@ impl Config {
                 "webhook.api_key is not the name of a configured key; set it to the one that is to sign webhooks, out of: {names}"
             );
         }
-        if !self.callbacks.api_key.is_empty() && !self.keys.contains_key(&self.callbacks.api_key) {
-            bail!("callbacks.api_key is not the name of a configured key");
+        for (setting, key) in [
+            ("callbacks.api_key", &self.callbacks.api_key),
+            ("push.webhook.api_key", &self.push.providers.webhook.api_key),
+        ] {
+            if !key.is_empty() && !self.keys.contains_key(key) {
+                bail!("{setting} is not the name of a configured key");
+            }
         }
         Ok(())
     }

@@ -35,6 +35,10 @@ fn every_port_keeps_its_distance_to_the_base() {
 fn a_webhook_key_that_is_not_configured_is_refused() {
     let error = load("[webhook]\nurls = [\"http://127.0.0.1:1/\"]\napi_key = \"other\"\n");
     assert!(error.unwrap_err().to_string().contains("webhook.api_key"));
+    for setting in ["callbacks.api_key", "push.webhook.api_key"] {
+        let error = load(&format!("{setting} = 'other'")).unwrap_err().to_string();
+        assert!(error.contains(setting), "{error}");
+    }
 }
 
 #[test]

@@ -7,7 +7,7 @@ use crate::{
     applications::keys::Key,
     chat::support::assert_says,
     findings::finding,
-    harness::{secret_of, simulate},
+    harness::{Answer, MINUTE, StandIn, pass, secret_of, simulate},
 };
 
 const EXAMPLE: &str = "the output of openssl rand -hex 32";
@@ -74,5 +74,31 @@ fn a_node_with_data_starts_without_a_guessable_key_and_reports_it_until_it_is_re
         node.reload(json!({ "keys": { "shop": secret } })).await;
         assert_eq!(status_with(&secret).await, 200);
         assert_eq!(finding(&node, "settingRefused").await, None);
+    });
+}
+
+#[test]
+fn a_node_starts_although_its_signing_key_is_refused_and_its_webhooks_wait_for_a_new_secret() {
+    simulate(async |world| {
+        let receiver = StandIn::start(|_| Answer::status(200)).await;
+        let with_secret = |secret: &str| {
+            json!({
+                "keys": { "signer": secret },
+                "webhook": { "urls": [receiver.url()], "api_key": "signer" },
+                "callbacks": { "api_key": "signer" },
+                "push": { "webhook": { "url": receiver.url(), "api_key": "signer" } },
+            })
+        };
+        let node = world.node(json!({})).await;
+        node.write_config(with_secret("changeme"));
+        node.restart().await;
+        let lobby = json!({ "name": "lobby" });
+        node.room_admin("lobby").twirp("RoomService/CreateRoom", lobby).ok().await;
+        pass(MINUTE).await;
+        assert!(receiver.calls().is_empty());
+
+        node.reload(with_secret(&secret_of("key-of-signer"))).await;
+        pass(2 * MINUTE).await;
+        assert_eq!(receiver.calls()[0].json["event"], "room_started");
     });
 }

@@ -43,9 +43,6 @@ impl Callbacks {
     /// The configuration is invalid.
     pub fn start(config: &Config, context: &ServiceContext) -> Result<Self, ConfigError> {
         let addresses = config.addresses()?;
-        if !config.api_key.is_empty() && !context.keys.contains(&config.api_key) {
-            return Err(ConfigError::new("api_key", "is not the name of a configured key"));
-        }
         let service = Arc::new(Service::new(context));
         service.configure(&config.api_key, addresses);
         context.chat.set_reviewer(service.clone());

@@ -7,8 +7,7 @@ use proto::time::LogTime;
 
 use crate::{
     Config, ConfigError, Kind, Notification, Outcome, Provider, Registration, Report, Target,
-    TargetError, apns::Apns, config::invalid, fcm::Fcm, http::Roots, web::WebPush,
-    webhook::Webhook,
+    TargetError, apns::Apns, fcm::Fcm, http::Roots, web::WebPush, webhook::Webhook,
 };
 
 /// What providers need of the node, beside their configuration.
@@ -47,10 +46,7 @@ impl Providers {
     /// # Errors
     /// Names the invalid key and the cause.
     pub fn new(config: &Config, setup: &Setup) -> Result<Self, ConfigError> {
-        let (roots, signer) = (Roots::read(&config.ca_file)?, config.webhook.api_key.as_str());
-        if !signer.is_empty() && !setup.keys.contains(signer) {
-            return Err(invalid("webhook.api_key", "names no configured API key"));
-        }
+        let roots = Roots::read(&config.ca_file)?;
         let private_networks = config.private_networks || setup.is_dev;
         let web = WebPush::new(&config.web, &setup.vapid_seed, private_networks, &roots)?;
         Ok(Self {

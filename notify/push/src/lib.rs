@@ -72,7 +72,7 @@ impl Push {
     pub fn start(config: &Config, context: &ServiceContext) -> Result<Self, ConfigError> {
         config.check()?;
         counters::register();
-        let (service, stop) = (Service::new(config, context)?, CancellationToken::new());
+        let (service, stop) = (Service::new(config, context), CancellationToken::new());
         let reminders = Runner::start(&context.log, Arc::new(ReminderWorker(service.clone())));
         let worker = DispatchWorker::new(service);
         spawn::task(stop.clone().run_until_cancelled_owned(remote::serve(worker.clone())));

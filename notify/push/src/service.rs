@@ -11,7 +11,7 @@ use proto::error::{ErrorCode, NodeError};
 use state_chat_services::push::{self, PushCommand};
 use tokio::sync::Mutex;
 
-use crate::{Config, ConfigError, mint};
+use crate::{Config, mint};
 
 const NOT_RELOADED: Condition = Condition::new(
     "pushNotReloaded",
@@ -39,17 +39,13 @@ pub(crate) struct Clients {
 }
 
 impl Service {
-    pub(crate) fn new(config: &Config, context: &ServiceContext) -> Result<Self, ConfigError> {
-        if !config.providers.webhook.api_key.is_empty() {
-            // The one setting that a check without the API keys cannot judge.
-            Providers::new(&config.providers, &setup(context, [0; 32]))?;
-        }
-        Ok(Self(Arc::new(Shared {
+    pub(crate) fn new(config: &Config, context: &ServiceContext) -> Self {
+        Self(Arc::new(Shared {
             context: context.clone(),
             config: Reloadable::new(config.clone()),
             prober: DeviceProber::start(context),
             clients: Mutex::default(),
-        })))
+        }))
     }
 
     /// The clients of the configuration in force. The first call in a cluster makes its seed.

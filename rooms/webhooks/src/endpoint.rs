@@ -63,9 +63,6 @@ pub struct Config {
 /// Why webhooks could not be set up.
 #[derive(Debug, thiserror::Error)]
 pub enum WebhookError {
-    /// The signing key is not among the node's keys.
-    #[error("the webhook's api_key names no configured API key")]
-    UnknownKey,
     /// An address is not one.
     #[error("webhook.urls[{index}] must be a URL such as \"https://example.org/hook\"")]
     Address {
@@ -222,9 +219,6 @@ pub(crate) struct Endpoints {
 
 impl Endpoints {
     pub(crate) fn new(config: Config, keys: Keys) -> Result<Self, WebhookError> {
-        if !config.urls.is_empty() && !keys.contains(&config.api_key) {
-            return Err(WebhookError::UnknownKey);
-        }
         let receivers = Receivers::parse(config)?;
         let client = LazyClient::new(client_builder);
         if !receivers.urls.is_empty() {
@@ -331,7 +325,7 @@ impl Endpoints {
         let signer = Signer { keys: &self.keys, api_key: &api_key, now };
         let answer = signer.post(request, body, event, receiver.index).await;
         answer.unwrap_or_else(|error| {
-            // No finding: a reload refuses a configuration without the key.
+            // Finding: settingRefused, or keyUndeclared.
             tracing::error!(%error, "a webhook cannot be signed");
             Answer::Failed
         })

@@ -80,7 +80,7 @@ impl Webhooks {
     /// report its events to those of other nodes. Must be called within a runtime.
     ///
     /// # Errors
-    /// [`WebhookError`] when the signing key, an address or the HTTP client is unusable.
+    /// [`WebhookError`] when an address or the HTTP client is unusable.
     pub fn start(config: Config, keys: Keys, log: &LogClient) -> Result<Self, WebhookError> {
         let (endpoints, counters) = (Arc::new(Endpoints::new(config, keys)?), Arc::default());
         let (sender, messages) = mpsc::channel(UNSUBMITTED_MAX);

@@ -416,7 +416,6 @@ async fn a_configuration_that_cannot_work_is_refused() {
             Config { urls: vec![url.to_owned()], api_key: api_key.to_owned(), ..Config::default() };
         Webhooks::start(config, platform_auth::fixtures::keys(), &log).map(drop)
     };
-    assert!(matches!(new("http://a/", "stranger"), Err(WebhookError::UnknownKey)));
     for url in ["", "a", "ftp://a/", "file:///etc/passwd", "https://"] {
         assert!(matches!(new(url, KEY), Err(WebhookError::Address { index: 0 })), "{url}");
     }
