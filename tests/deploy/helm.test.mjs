@@ -226,17 +226,18 @@ test("a release without nodes is a second tier, with TLS and an autoscaler", asy
   });
 });
 
-test("the cluster's networks may read the metrics and name clients, unless a Service publishes plain HTTP", async () => {
+test("only the networks that the values list may read the metrics and name clients", async () => {
   const trust = async (values) => (await helm("template", CHART, `--set=${values}`)).match(/STOA_(METRICS_ADDRESSES|TRUSTED_PROXIES)/g);
-  assert.deepEqual(await trust("config=behind_proxy = true"), ["STOA_METRICS_ADDRESSES", "STOA_TRUSTED_PROXIES"]);
-  assert.deepEqual(await trust("service.type=LoadBalancer,tls.secretName=tls"), ["STOA_METRICS_ADDRESSES"]);
-  assert.equal(await trust("service.type=LoadBalancer,config=behind_proxy = true"), null);
-  assert.deepEqual(await trust("edges.enabled=true,edges.service.type=LoadBalancer"), ["STOA_METRICS_ADDRESSES"]);
+  const listed = "clusterNetworks={10.244.0.0/16}";
+  assert.equal(await trust("edges.enabled=true"), null);
+  assert.deepEqual(await trust(`${listed},edges.enabled=true`), ["STOA_METRICS_ADDRESSES", "STOA_METRICS_ADDRESSES"]);
+  assert.deepEqual(await trust(`${listed},config=behind_proxy = true`), ["STOA_METRICS_ADDRESSES", "STOA_TRUSTED_PROXIES"]);
+  await assert.rejects(trust("config=behind_proxy = true"), ({ stderr }) => /list them in clusterNetworks/.test(stderr));
 });
 
 test("with a domain name a node orders its certificate through the Service's HTTPS port, but not behind a proxy", async (t) => {
   const values = [`--set=domain=${DOMAIN},service.type=LoadBalancer`];
-  const proxied = await helm("template", CHART, ...values, "--set=config=behind_proxy = true");
+  const proxied = await helm("template", CHART, ...values, "--set=clusterNetworks={10.244.0.0/16},config=behind_proxy = true");
   assert.deepEqual([/STOA_DOMAIN/.test(proxied), /port: 7880/.test(proxied), /https/.test(proxied)], [true, true, false]);
 
   const pebble = await Pebble.prepare();

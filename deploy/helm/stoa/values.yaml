@@ -70,11 +70,11 @@ service:
   type: ClusterIP
   annotations: {}
 
-# The networks of the cluster's pods and machines; narrow them to yours. Prometheus may read /metrics from there without
-# a token, and with behind_proxy an Ingress there may name the client. They do not apply to nodes or edges whose Service
-# publishes plain HTTP, because a load balancer may give strangers such an address. metrics_addresses and
-# trusted_proxies in `config` take their place.
-clusterNetworks: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16, 100.64.0.0/10, "fc00::/7"]
+# The networks of the cluster's pods and machines, such as [10.244.0.0/16]. Prometheus may read /metrics from there
+# without a token, and with behind_proxy an Ingress there may name the client. Leave out the addresses of a load balancer
+# that passes plain HTTP on without a forwarding header. metrics_addresses and trusted_proxies in `config` take their
+# place. Empty: no other machine or pod is trusted.
+clusterNetworks: []
 
 # The longest wait of a stopping node for its participants to migrate or leave.
 drainSeconds: 60

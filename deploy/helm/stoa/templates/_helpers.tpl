@@ -13,19 +13,19 @@
 {{- if or .Values.tls.secretName (and .Values.domain (not $proxied)) }}true{{ end -}}
 {{- end -}}
 
-{{/* The variables that trust the cluster's networks: those networks, the text of the configuration, the Service's type,
-and whether there is TLS. */}}
+{{/* The variables that trust the cluster's networks. It takes those networks, and the values of the nodes or edges. */}}
 {{- define "stoa.trust" -}}
 {{- $networks := join "," (index . 0) -}}
-{{- $config := toString (index . 1) -}}
-{{- if and $networks (or (eq (index . 2) "ClusterIP") (index . 3)) -}}
-{{- if not (regexMatch "(?m)^[ \t]*metrics_addresses[ \t]*=" $config) }}
+{{- $config := toString (index . 1).config -}}
+{{- $variables := toYaml (index . 1).extraEnv -}}
+{{- $hasScrapers := or (regexMatch "(?m)^[ \t]*metrics_addresses[ \t]*=" $config) (contains "STOA_METRICS_ADDRESSES" $variables) -}}
+{{- $hasProxies := or (regexMatch "(?m)^[ \t]*trusted_proxies[ \t]*=" $config) (contains "STOA_TRUSTED_PROXIES" $variables) -}}
+{{- if and $networks (not $hasScrapers) }}
 - {name: STOA_METRICS_ADDRESSES, value: {{ quote $networks }}}
 {{- end }}
-{{- if and (regexMatch "(?m)^[ \t]*behind_proxy[ \t]*=[ \t]*true" $config) (not (regexMatch "(?m)^[ \t]*trusted_proxies[ \t]*=" $config)) }}
-- {name: STOA_TRUSTED_PROXIES, value: {{ quote $networks }}}
+{{- if and (regexMatch "(?m)^[ \t]*behind_proxy[ \t]*=[ \t]*true" $config) (not $hasProxies) }}
+- {name: STOA_TRUSTED_PROXIES, value: {{ required "behind_proxy needs the addresses of the Ingress: list them in clusterNetworks, or in trusted_proxies in config" $networks | quote }}}
 {{- end }}
-{{- end -}}
 {{- end -}}
 
 {{- define "stoa.selectorLabels" -}}

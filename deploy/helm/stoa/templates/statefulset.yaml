@@ -103,7 +103,7 @@ spec:
             {{- if (.Values.edges).enabled }}
             - {name: STOA_LIVE__EDGE_KEYS, valueFrom: {{ include "stoa.edge.key" . }}}
             {{- end }}
-            {{- include "stoa.trust" (list .Values.clusterNetworks .Values.config .Values.service.type (include "stoa.https" .)) | indent 12 }}
+            {{- include "stoa.trust" (list .Values.clusterNetworks .Values) | indent 12 }}
             {{- with .Values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -70,7 +70,7 @@ spec:
             - {name: STOA_TLS__PORT, value: "{{ $edges.tls.port }}"}
             - {name: STOA_LIVE__RTMPS_PORT, value: "{{ $rtmps }}"}
             {{- end }}
-            {{- include "stoa.trust" (list .Values.clusterNetworks $edges.config $edges.service.type $edges.tls.secretName) | indent 12 }}
+            {{- include "stoa.trust" (list .Values.clusterNetworks $edges) | indent 12 }}
             {{- with $edges.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
