@@ -247,6 +247,21 @@ impl Library {
         Ok(found.await?.into_iter().map(|span| span.first..=span.last).collect())
     }
 
+    /// Those of the [`Self::deleted_recordings`] that nobody may download.
+    ///
+    /// # Errors
+    /// The log cannot be read.
+    pub async fn closed_recordings(
+        &self,
+        stream: String,
+        starts: RangeInclusive<String>,
+    ) -> Result<Vec<RangeInclusive<String>>, NodeError> {
+        let (first, last) = starts.into_inner();
+        let wanted = rows::RecordedSpan { first, last };
+        let found = self.context.log.read(move |view| rows::closed_files(view, &stream, &wanted));
+        Ok(found.await?.into_iter().map(|span| span.first..=span.last).collect())
+    }
+
     /// Reads ahead what [`Self::protected_recordings`] needs, so that no viewer waits for that.
     pub async fn follow_recordings(self) {
         loop {

@@ -270,7 +270,7 @@ rules! {
     7 Chat OidcConfirmations "A person's logins end when the identity provider has failed to confirm them for 12 hours.";
 
     // recordings
-    7 Library DeletionEndsTimeShift "Time shift leaves out a recording whose asset was deleted or has expired.";
+    7 Library DeletionEndsTimeShift "Time shift leaves out a recording whose asset was deleted or has expired. A deletion also ends its downloads.";
     7 Storage BucketRetention "The retention of recordings and screenshots also deletes them from the bucket.";
 
     // backups

@@ -145,6 +145,26 @@ scenario("when a live ends its pieces are one asset, which Shaka Player plays", 
   await assertShakaPlays(hls, seconds);
 });
 
+scenario("a deleted recording's file is neither downloaded nor joined, whatever its name", shared, async ({ room: stream, later }) => {
+  const { node } = shared;
+  const { start, stop, client } = await recorder(node);
+  await start(stream, { names: "{streamId}_talk" });
+  later(await publish(node, stream));
+  await growing(node, `${stream}_talk`);
+  await stop(stream);
+  const { asset } = await finished(node, stream);
+  const name = `${stream}_talk.mp4`;
+  assert.equal((await client.send("GET", `/v1/recordings/${name}`)).status, 200);
+
+  await new LibraryClient(node).ask("DELETE", `/v1/assets/${asset.id}`);
+  const download = await client.send("GET", `/v1/recordings/${name}`);
+  assert.equal(download.status, 404);
+  assert.match(download.body.detail, /deleted from the library/);
+  const join = await client.send("POST", "/v1/recordings/join", { recordings: [name], name: `${stream}_copy.mp4` });
+  assert.equal(join.status, 404);
+  assert.equal((await client.send("DELETE", `/v1/recordings/${name}`)).status, 204);
+});
+
 extended("a live plays as soon as it has ended, and its URLs still hold when the asset is ready", shared, async ({ room: stream }) => {
   const { node } = shared;
   const { start, stop } = await recorder(node);
@@ -305,6 +325,8 @@ scenario("time shift leaves out a recording while its asset is protected, and pl
   assert.deepEqual([await listed(), (await past(next[0])).status], [[], 404], "a deletion ends time shift");
   const clip = await library.send("POST", `/v1/streams/${stream}/clips`, { last: "10min" });
   assert.equal(clip.status, 404);
+  const downloads = (await recordingsOf(shared.node, stream)).map(({ name }) => client.send("GET", `/v1/recordings/${name}`));
+  assert.deepEqual((await Promise.all(downloads)).map(({ status }) => status), [404, 404], "and the back end's downloads");
 });
 
 extended("a recording that goes on after it was watermarked is closed to viewers", shared, async ({ room: stream, later }) => {

@@ -171,13 +171,18 @@ impl Recordings {
     /// The response with a file, or with the part of it that `headers` ask for.
     ///
     /// # Errors
-    /// There is no such file, or it cannot be read.
+    /// There is no such file, its asset was deleted, or it cannot be read.
     pub async fn download(&self, name: &str, headers: &HeaderMap) -> Result<Response, Error> {
         known(name)?;
-        let shared = &self.shared;
-        let found =
-            || async { download::download(shared, &shared.find(name).await?, headers).await };
-        retry_if_moved(found).await.map_err(|error| failed(&error))
+        let found = retry_if_moved(|| async {
+            let Some(location) = self.find_to_download(name).await? else { return Ok(None) };
+            download::download(&self.shared, &location, headers).await.map(Some)
+        });
+        found.await.map_err(|error| failed(&error))?.ok_or_else(|| {
+            let detail =
+                "the recording was deleted from the library, so its file can only be deleted";
+            Error::new(StatusCode::NOT_FOUND, ErrorCode::NotFound, detail)
+        })
     }
 
     /// Deletes a file, wherever it is.

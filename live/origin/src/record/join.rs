@@ -76,7 +76,10 @@ impl Recordings {
         let mut joining =
             self.blocking(move |shared| ConcatFile::begin(shared, name, turn)).await?;
         for name in names {
-            let open = || async { self.shared.open(&self.shared.find(&name).await?).await };
+            let open = || async {
+                let location = self.find_to_download(&name).await?;
+                self.shared.open(&location.ok_or(io::ErrorKind::NotFound)?).await
+            };
             let file = retry_if_moved(open).await.map_err(|error| match error.kind() {
                 io::ErrorKind::NotFound => {
                     io::Error::new(error.kind(), format!("there is no recording {name}"))

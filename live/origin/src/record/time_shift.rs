@@ -76,6 +76,8 @@ pub enum ReadPurpose {
     TimeShift,
     /// A back end makes an asset of them.
     Clip,
+    /// A back end downloads them, or joins them into a new file.
+    Download,
 }
 
 /// The files that a viewer's URL opens.
@@ -96,8 +98,8 @@ impl fmt::Debug for WithheldFiles {
 }
 
 impl Recordings {
-    /// Leaves out of time shift and clips the files that `find` returns for a stream and a range of
-    /// starts, such as `20270131-120000`. Only the first call counts.
+    /// Withholds the files that `find` returns for a stream, a range of starts such as
+    /// `20270131-120000`, and a purpose. Only the first call counts.
     pub fn withhold_files(&self, find: FindWithheld) {
         self.shared.withheld_files.get_or_init(|| WithheldFiles(find));
     }
@@ -123,7 +125,8 @@ impl Recordings {
         self.refuse_if_blocked(&stream).await?;
 
         let now_s = unix_s();
-        let since_s = registry.date_of(request, now_s)?;
+        // The clock that has dated the link may be ahead.
+        let since_s = registry.date_of(request, now_s)?.min(now_s);
         let cutoff_s = self.cutoff_s(&stream, since_s, now_s).await;
         let cutoff_s = cutoff_s.map_err(|error| super::http::failed(&error))?;
         let mut cutoff_s = cutoff_s.ok_or(StreamError::NotFound)?;
@@ -172,6 +175,16 @@ impl Recordings {
         let is_blocked = catalog.is_blocked(stream).await;
         let is_blocked = is_blocked.map_err(|error| super::http::failed(&error))?;
         if is_blocked { Err(StreamError::Banned.into()) } else { Ok(()) }
+    }
+
+    /// Where a finished file is. `None`: it is of a recording that was deleted from the library.
+    pub(super) async fn find_to_download(&self, name: &str) -> io::Result<Option<Location>> {
+        let location = self.shared.find(name).await?;
+        let Some((stream, start)) = stream_and_start(&location) else { return Ok(Some(location)) };
+
+        let mut parts = Parts::from([(start, location)]);
+        self.drop_withheld(&stream, &mut parts, ReadPurpose::Download).await?;
+        Ok(parts.into_values().next())
     }
 
     pub(super) async fn drop_withheld(
@@ -277,7 +290,8 @@ impl Recordings {
         let start = start.strip_suffix(".mp4").filter(|start| is_time(start));
         let start = start.ok_or(io::ErrorKind::NotFound)?;
 
-        let mut parts = Parts::from([(start.to_owned(), self.find_part(&open.stream, start).await?)]);
+        let mut parts =
+            Parts::from([(start.to_owned(), self.find_part(&open.stream, start).await?)]);
         self.keep_open(open, &mut parts).await?;
         Ok(parts.remove(start).ok_or(io::ErrorKind::NotFound)?)
     }
@@ -406,6 +420,20 @@ struct PartSegments {
 /// An entry of [`Parts`], if the file is one of this stream.
 fn part(stream: &str, location: Location) -> Option<(String, Location)> {
     Some((started(stream, location.name())?.to_owned(), location))
+}
+
+/// The stream of a recording and its start, as the catalog says them, or else the file's name.
+fn stream_and_start(location: &Location) -> Option<(String, String)> {
+    // A screenshot is no part of an asset.
+    let name = Some(location.name()).filter(|name| name.strip_suffix(".jpg").is_none())?;
+    if let Location::Stored(stored) = location
+        && let Some(stream) = &stored.file.source.stream
+    {
+        return Some((stream.to_string(), Utc::from_unix_ms(stored.file.began_at.0).compact()));
+    }
+
+    let stream = name.rsplitn(3, '_').nth(2)?;
+    Some((stream.to_owned(), started(stream, name)?.to_owned()))
 }
 
 /// Of the files that had begun by a time, keeps the last, and those that may go on beyond it.

@@ -66,6 +66,7 @@ impl RecordedAssets {
                 match purpose {
                     ReadPurpose::TimeShift => assets.protected_recordings(stream, starts).await,
                     ReadPurpose::Clip => assets.deleted_recordings(stream, starts).await,
+                    ReadPurpose::Download => assets.closed_recordings(stream, starts).await,
                 }
             };
             found.map_err(io::Error::other).boxed()

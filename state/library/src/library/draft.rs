@@ -250,7 +250,11 @@ impl Draft {
     fn write(self, tx: &mut Transaction<'_>) {
         let Self { stored, asset, files, is_touched } = self;
         let Some(mut asset) = asset else {
-            return stored.iter().for_each(|stored| delete(tx, stored, "asset_deleted"));
+            if let Some(stored) = &stored {
+                delete(tx, stored, "asset_deleted");
+                time_shift::close_files(tx, stored);
+            }
+            return;
         };
         let has_other_files = write_files(tx, files);
         if tx.level.has(Rule::LostFiles) {

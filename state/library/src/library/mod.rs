@@ -67,7 +67,7 @@ pub use self::{
         asset, assets, file, files, journal, preparing, recordings, revision, total_bytes, usage,
     },
     statistics::{AssetPlays, DAYS_MAX, PlayReport, Plays, played_assets, plays},
-    time_shift::{deleted_files, withheld_files},
+    time_shift::{closed_files, deleted_files, withheld_files},
     viewers::{VIEWER_URL_AGE_MAX, viewer_revoked_at},
 };
 use self::{draft::Drafts, rows::Deadline};

@@ -297,6 +297,29 @@ fn a_deletion_at_level_6_is_replayed_without_withholding_an_unprotected_recordin
 }
 
 #[test]
+fn only_a_deletion_on_request_closes_files_and_only_those_that_the_asset_notes() {
+    const START: &str = "20270131-000000";
+    let noting = |start: &str| AssetAction::Publication(PublicationChange::Record(start.into()));
+    let named = add("a", "original", r#","name":"class_1801353600.mp4","at":0"#);
+    let span = |first: &str, last: &str| RecordedSpan { first: first.into(), last: last.into() };
+    for (first, expires, expected) in [
+        (noting(START), false, Some(span(START, START))),
+        (noting(START), true, None),
+        (noting(""), false, None),
+        (named, false, None),
+    ] {
+        let replica = &mut with_lesson(first);
+        let expiry = AssetAction::Set(Field::ExpiresAt(Some(replica.at)));
+        change(replica, "lesson", &[if expires { expiry } else { AssetAction::Delete }]).unwrap();
+        replica.apply::<Library>(&LibraryCommand::Expire).unwrap();
+
+        let closed = |wanted| super::closed_files(&replica.rows, "class", &wanted);
+        assert_eq!(closed(span("", "9")), Vec::from_iter(expected));
+        assert_eq!(closed(span("", "20270130-235959")), []);
+    }
+}
+
+#[test]
 fn a_protected_or_deleted_clip_withholds_no_recorded_file() {
     let before_level_6 = add("a", "original", r#","name":"class_1801353600.mp4""#);
     for first in

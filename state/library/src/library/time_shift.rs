@@ -2,6 +2,7 @@
 //!
 //! An asset *withholds* the files that it was made of while its viewers get less than was recorded.
 //! **Once it is deleted or has expired, it withholds them for good**, by a row that outlasts it.
+//! A deletion on request also *closes* them: not even a back end downloads them.
 
 use alloc::{string::String, vec::Vec};
 
@@ -21,6 +22,8 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 const DELETED: Table<Deleted> = Table::of::<Library>(21);
 /// By number.
 const DELETED_IN_ORDER: Table<Deleted> = Table::of::<Library>(22);
+/// Those of [`DELETED`] whose files are closed, by the same key.
+const CLOSED: Table<RecordedSpan> = Table::of::<Library>(26);
 
 /// What an asset withheld when it was deleted.
 #[derive(Serialize, Deserialize)]
@@ -80,6 +83,27 @@ pub fn deleted_files(view: &dyn View, stream: &str, wanted: &RecordedSpan) -> Ve
     deleted.into_iter().map(|deleted| deleted.span).filter(|span| span.overlaps(wanted)).collect()
 }
 
+/// Those of the [`deleted_files`] that nobody may download.
+#[must_use]
+pub fn closed_files(view: &dyn View, stream: &str, wanted: &RecordedSpan) -> Vec<RecordedSpan> {
+    let from = key(&[stream, &wanted.first]);
+    let mut closed = CLOSED.page(view, &key(&[stream]), &from, rows::RECORDED_MAX);
+    closed.retain(|span| span.overlaps(wanted));
+    closed
+}
+
+/// Closes the files of an asset that was deleted on request.
+///
+/// Nothing opens them again, so nothing is closed in doubt: neither files that the asset does not
+/// note, nor those of an asset that expires, whose files may have a longer retention by now.
+pub(super) fn close_files(tx: &mut Transaction<'_>, asset: &Asset) {
+    if let Some(span) = asset.publication.recorded.as_ref().filter(|span| !span.last.is_empty())
+        && tx.level.has(Rule::DeletionEndsTimeShift)
+    {
+        CLOSED.put(tx, &key(&[&asset.spec.stream, &span.last, &span.first]), span);
+    }
+}
+
 /// Withholds the files of an asset that is being deleted.
 pub(super) fn follow_deletion(tx: &mut Transaction<'_>, asset: &Asset, files: &[File]) {
     let span = if tx.level.has(Rule::DeletionEndsTimeShift) {
@@ -108,6 +132,9 @@ pub(super) fn sweep(tx: &mut Transaction<'_>, sweep: &mut Sweep<'_>) {
 fn forget(tx: &mut Transaction<'_>, number: &[u8], deleted: Deleted) {
     DELETED.remove(tx, &deleted.key());
     DELETED_IN_ORDER.remove(tx, number);
+    if tx.level.has(Rule::DeletionEndsTimeShift) {
+        CLOSED.remove(tx, &deleted.key());
+    }
 }
 
 fn withheld_by(asset: &Asset, files: &[File]) -> Option<RecordedSpan> {
