@@ -206,7 +206,7 @@ async function controlsAStream(size, stream, later) {
   await sdk.call("ForbidLiveStream", { ...named, ResumeTime, Reason: "侵权" });
   assert.equal(await state(), "forbid");
   const ban = await ok(front, "GET", `/streams/${stream}/ban`, auth);
-  assert.deepEqual([utc(ban.until + 500), ban.reason], [ResumeTime, "侵权"]);
+  assert.deepEqual([utc(ban.until + 500), ban.reason, ban.coversRecordings], [ResumeTime, "侵权", true]);
   await sdk.call("ResumeLiveStream", named);
   assert.equal(await state(), "inactive");
 

@@ -69,23 +69,22 @@ impl StreamControl {
         self.submit(&StreamBanCommand::Disconnect(Target::stream(stream.clone()))).await.map(drop)
     }
 
-    /// Bans until a time of the wall clock, or until the ban is lifted. A new ban of a stream
-    /// leaves its recordings open.
+    /// Bans until a time of the wall clock. A new ban of a stream covers its recordings.
     ///
     /// # Errors
     /// The time has passed, a text is too long, there are too many bans, or the log is unavailable.
     pub async fn ban(
         &self,
         target: Target,
-        until: Option<LogTime>,
+        until: LogTime,
         reason: String,
     ) -> Result<Ban, NodeError> {
-        let command = StreamBanCommand::Ban { target, until: self.end_of_ban(until)?, reason };
-        self.submit(&command).await?.ok_or_else(|| ErrorCode::Internal.into())
+        let terms = BanTerms { until: Some(until), reason: Some(reason), covers_recordings: None };
+        self.ban_or_amend(target, terms).await
     }
 
     /// As [`Self::ban`], but what is `None` stays as it is in a ban that holds already. A new ban
-    /// of a stream covers its recordings, unless the terms say otherwise.
+    /// without an end lasts until it is lifted.
     async fn ban_or_amend(&self, target: Target, terms: BanTerms) -> Result<Ban, NodeError> {
         let present = self.find(target.clone()).await?;
         let present = present.filter(|ban| ban.until > self.log.log_time());
@@ -124,12 +123,15 @@ impl StreamControl {
         Ok(self.log.log_time_at(until))
     }
 
-    /// Bans a stream for what a review has found, until the ban is lifted.
+    /// Bans a stream for what a review has found, until the ban is lifted. The review blocks the
+    /// stream's assets by itself.
     ///
     /// # Errors
     /// As [`Self::ban`].
     pub async fn block(&self, stream: StreamName, finding: &str) -> Result<Ban, NodeError> {
-        self.ban(Target::stream(stream), None, format!("{REVIEW_REASON}{finding}")).await
+        let (target, reason) = (Target::stream(stream), format!("{REVIEW_REASON}{finding}"));
+        let command = StreamBanCommand::Ban { target, until: UNTIL_LIFTED, reason };
+        self.submit(&command).await?.ok_or_else(|| ErrorCode::Internal.into())
     }
 
     /// Ends a ban, and returns it.

@@ -169,7 +169,7 @@ impl Css {
             return Err(Failure::invalid("the time has passed").within("ResumeTime"));
         }
         let until = until.unwrap_or_else(|| self.context.log.now() + FORBIDDEN_FOR);
-        self.control.ban(Target::stream(stream), Some(until), reason).await?;
+        self.control.ban(Target::stream(stream), until, reason).await?;
         Ok(json!({}))
     }
 
