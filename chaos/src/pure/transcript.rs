@@ -77,6 +77,18 @@ impl Transcript {
         self.answered(command, &outcome.reply)
     }
 
+    fn see_revision(
+        &mut self,
+        conversation: &ConversationId,
+        message: &Message,
+    ) -> Result<(), Fault> {
+        let talk = self.conversations.entry(conversation.clone()).or_default();
+        let seq = message.seq.0;
+        let old = talk.messages.insert(seq, message.clone());
+        let rises = old.as_ref().is_some_and(|old| message.revision > old.revision);
+        require(rises, || format!("{conversation}/{seq} changed from {old:?} to {message:?}"))
+    }
+
     fn see(&mut self, at: LogTime, event: &ChatEvent) -> Result<(), Fault> {
         match event {
             ChatEvent::Message { conversation, message } => {
@@ -93,13 +105,10 @@ impl Transcript {
                 talk.messages.insert(seq, (**message).clone());
             }
             ChatEvent::MessageChanged { conversation, message } => {
-                let talk = self.conversations.entry(conversation.clone()).or_default();
-                let seq = message.seq.0;
-                let old = talk.messages.insert(seq, (**message).clone());
-                let rises = old.as_ref().is_some_and(|old| message.revision > old.revision);
-                require(rises, || {
-                    format!("{conversation}/{seq} changed from {old:?} to {message:?}")
-                })?;
+                self.see_revision(conversation, message)?;
+            }
+            ChatEvent::MessagesChanged { conversation, messages } => {
+                messages.iter().try_for_each(|message| self.see_revision(conversation, message))?;
             }
             ChatEvent::Trimmed { conversation, first } => {
                 let talk = self.conversations.entry(conversation.clone()).or_default();

@@ -304,7 +304,7 @@ pub enum ChatEvent {
     },
     /// A user's oldest request key made room for a new one before its time.
     RequestKeyEvicted,
-    /// Messages were changed at once, since all that a user wrote is removed. It stands for their
+    /// Messages were changed at once, as when all that a user wrote is removed. It stands for their
     /// `MessageChanged`, of which clients would get too many.
     MessagesChanged {
         conversation: ConversationId,

@@ -162,15 +162,12 @@ fn revise_contributions(tx: &mut Tx<'_>, user: &UserId, peer: &UserId) {
     groups.sort_by_key(|(head, _)| Reverse(head.at));
 
     let mut budget = ROWS_READ_MAX;
-    for (mut head, conversation) in groups {
+    for (_, conversation) in groups {
         let messages = with_contributions(tx, &conversation, peer, &mut budget);
-        if messages.is_empty() {
-            continue;
+        message_edit::refresh(tx, &conversation, messages);
+        if budget == 0 {
+            break;
         }
-        for message in messages {
-            message_edit::revise(tx, &conversation, &mut head, message);
-        }
-        tx.put(key::head(&conversation), &head);
     }
 }
 

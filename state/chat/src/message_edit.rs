@@ -134,8 +134,33 @@ pub(crate) fn revise(
     tx: &mut Tx<'_>,
     conversation: &ConversationId,
     head: &mut Head,
-    mut message: Message,
+    message: Message,
 ) {
+    let message = Box::new(write_revision(tx, conversation, head, message));
+    tx.emit(ChatEvent::MessageChanged { conversation: conversation.clone(), message });
+}
+
+/// Has devices fetch messages again whose rows are unchanged, but which are now shown differently.
+/// They share one event, since each event becomes a push to every member.
+pub(crate) fn refresh(tx: &mut Tx<'_>, conversation: &ConversationId, messages: Vec<Message>) {
+    if messages.is_empty() {
+        return;
+    }
+    let Some(mut head) = tx.read(&key::head(conversation)) else { return };
+
+    let revised = |message| write_revision(tx, conversation, &mut head, message);
+    let messages = messages.into_iter().map(revised).collect();
+    tx.put(key::head(conversation), &head);
+    tx.emit(ChatEvent::MessagesChanged { conversation: conversation.clone(), messages });
+}
+
+/// Stores a message under the next revision, and returns it as an event carries it.
+fn write_revision(
+    tx: &mut Tx<'_>,
+    conversation: &ConversationId,
+    head: &mut Head,
+    mut message: Message,
+) -> Message {
     if message.revision > 0 {
         tx.remove(key::revision(conversation, message.revision));
     }
@@ -147,10 +172,7 @@ pub(crate) fn revise(
 
     message.thread =
         tx.read(&key::thread(conversation, message.seq)).and_then(|thread| thread.summary);
-    tx.emit(ChatEvent::MessageChanged {
-        conversation: conversation.clone(),
-        message: Box::new(message),
-    });
+    message
 }
 
 fn withdraw(

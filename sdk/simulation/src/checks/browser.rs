@@ -53,8 +53,8 @@ fn answers(outside: &Environment, user: &str) -> Result<Value, Violation> {
             first_visible.extend(state.map(|state| (member, state.first_visible)));
         }
 
-        let had_block =
-            first_visible.keys().any(|member| outside.server.log.had_block(user, member));
+        let had_block = |member: &&str| outside.server.log.had_block(user, member);
+        let had_block_with: Vec<&str> = first_visible.keys().copied().filter(had_block).collect();
         let threads = truth::threads(outside, user, id)?;
         chats.push(json!({
             "conversation": conversation,
@@ -62,7 +62,7 @@ fn answers(outside: &Environment, user: &str) -> Result<Value, Violation> {
             "threads": threads,
             "receipts": receipts,
             "firstVisible": first_visible,
-            "hadBlock": had_block,
+            "hadBlockWith": had_block_with,
         }));
     }
 

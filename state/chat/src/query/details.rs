@@ -23,7 +23,8 @@ pub(crate) fn add(
     let seq = message.seq;
     message.thread =
         tx::read(view, &key::thread(conversation, seq)).and_then(|thread| thread.summary);
-    if let Some(filter) = ContributionFilter::new(view, viewer, conversation) {
+    let has_contributions = message.thread.is_some() || !message.reactions.is_empty();
+    if has_contributions && let Some(filter) = ContributionFilter::new(view, viewer, conversation) {
         filter.remove_reactions(message);
         message.thread = message.thread.take().and_then(|whole| filter.summary(seq, whole));
     }

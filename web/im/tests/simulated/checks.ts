@@ -18,8 +18,8 @@ interface Chat {
   receipts: [seq: number, Receipts][];
   /** By member. */
   firstVisible: Record<string, number>;
-  /** There has been a block between the user and a member, so the client may show that member's earlier read marks. */
-  hadBlock: boolean;
+  /** The members between whom and the user there has been a block. The client may show their earlier read marks. */
+  hadBlockWith: string[];
 }
 
 /** All that the server shows to a user. */
@@ -82,7 +82,7 @@ export async function checkSettled(
       );
     if (view?.isEntered === true) checkTimeline(conversation, view, chat, blocked);
     if (view !== undefined) checkWindows(view, chat, blocked);
-    if (view?.isEntered === true && !chat.hadBlock) checkReceipts(client.user, conversation, view, chat);
+    if (view?.isEntered === true) checkReceipts(client.user, conversation, view, chat);
     if (view?.hasThreadList === true) checkThreads(client, chat, blocked);
   }
   await checkErased(client, store, truth);
@@ -108,7 +108,8 @@ function checkLists(client: Client, { list, unread, blocks, scheduled }: Truth):
   compare("the scheduled messages", client.scheduled.messages, scheduled.scheduledMessages?.messages ?? []);
 }
 
-function checkConversation(conversation: Conversation, { conversation: wire, hadBlock }: Chat): void {
+function checkConversation(conversation: Conversation, { conversation: wire, hadBlockWith }: Chat): void {
+  const hadBlock = hadBlockWith.length > 0;
   const { id, peer, head, read, unread, threadUnread, mentioned, pinned, mutedUntil, draft, listed, at } = conversation;
   const cursor = hadBlock ? undefined : conversation.cursors.get(peer ?? "");
   const shown = {
@@ -180,7 +181,8 @@ function checkTimeline(conversation: Conversation, view: View, chat: Chat, block
   }
 }
 
-function checkReceipts(user: string, conversation: Conversation, view: View, { receipts, firstVisible }: Chat): void {
+function checkReceipts(user: string, conversation: Conversation, view: View, chat: Chat): void {
+  const { receipts, firstVisible, hadBlockWith } = chat;
   for (const [seq, { read = [], delivered = [] }] of receipts) {
     const message = conversation.find(seq);
     // The client fetches the cursors of a thread when that is opened, and only for the user's own replies.
@@ -192,12 +194,15 @@ function checkReceipts(user: string, conversation: Conversation, view: View, { r
     // The server forgets how far a member has read a thread that the member has cleared, and tells nobody.
     if (message.thread !== undefined && Object.values(firstVisible).some((first) => first > seq)) continue;
 
-    const others = (users: string[]): string[] => users.filter((other) => other !== user);
-    const shown = { read: conversation.readers(message).sort(), received: conversation.receipts(message).delivered };
-    compare(`the receipts of ${seq} in ${conversation.id}`, shown, {
-      read: others(read),
-      received: others([...read, ...delivered]).length,
-    });
+    const isComparable = (member: string): boolean => !hadBlockWith.includes(member);
+    const others = (users: string[]): string[] => users.filter((other) => other !== user && isComparable(other));
+    const which = `${seq} in ${conversation.id}`;
+    compare(`the readers of ${which}`, conversation.readers(message).filter(isComparable).sort(), others(read));
+
+    // The client only counts the recipients, so each member with a block may add one.
+    const least = others([...read, ...delivered]).length;
+    const received = conversation.receipts(message).delivered;
+    compare(`the recipients of ${which}`, received, Math.min(Math.max(received, least), least + hadBlockWith.length));
   }
 }
 
