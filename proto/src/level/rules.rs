@@ -259,7 +259,7 @@ rules! {
     7 Chat HistoryFromJoinedAt "Without an open history, an imported member sees the messages from their `joinedAt` on.";
     7 Chat PrivateChannelsNotInherited "A community stays without an owner rather than open its private channels to an ordinary member.";
     7 Chat GiftsEndWithCall "The red envelopes of a call expire when its room closes, and its gift ranking is hidden from later members.";
-    7 Chat FilesFollowMessages "A file that was sent opens only to the readers of its messages, and its links end when one of these is removed.";
+    7 Chat FilesFollowMessages "A file that was sent opens only to the readers of its messages, and removing one of these ends its links and revises the others.";
     7 Chat BlocksReachDevices "A block, and its end, make devices fetch the read marks, reactions and thread counts that it changes.";
     7 Chat DisabledTakesNoMessages "A user's private message to a disabled account is refused.";
     7 Chat ChatEndsWithWaitingRoom "The live chat of a closed room ends when its waiting room is turned off.";

@@ -248,6 +248,24 @@ pub fn fail_scheduled(
     events
 }
 
+/// Has devices fetch those of a conversation's messages again that still exist, and returns the
+/// events.
+pub fn refresh_messages(
+    view: &dyn View,
+    at: LogTime,
+    level: Level,
+    (conversation, seqs): (&proto::im::ConversationId, &[proto::im::Sequence]),
+    batch: &mut Batch,
+) -> Vec<ChatEvent> {
+    let mut tx = Tx::new(view, batch, at, level);
+    let messages = seqs.iter().filter_map(|seq| tx.read(&key::message(conversation, *seq)));
+    let messages = messages.collect();
+    message_edit::refresh(&mut tx, conversation, messages);
+    let (own, events) = tx.finish();
+    batch.merge(own);
+    events
+}
+
 /// Whether a live chat has a lease.
 #[must_use]
 pub fn has_live_chat(view: &dyn View, room: &proto::im::LiveChatId) -> bool {

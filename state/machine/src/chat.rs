@@ -7,9 +7,9 @@ use proto::{
     error::NodeError,
     id::RoomName,
     im::{
-        Account, Actor, Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, LiveChatAction,
-        LiveChatId, Query, QueryKind, Reject, UserId, command::AccountAction,
-        limit::EXPIRE_ROWS_MAX,
+        Account, Actor, Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, ConversationId,
+        LiveChatAction, LiveChatId, Query, QueryKind, Reject, Sequence, UserId,
+        command::AccountAction, limit::EXPIRE_ROWS_MAX,
     },
     level::{Level, Rule},
     room::{self, event::EventKind},
@@ -230,6 +230,17 @@ pub fn end_live_chat(tx: &mut Transaction<'_>, room: &RoomName) -> bool {
         let _ = Jobs::apply(tx, jobs::put::<EndLiveChat>(room.as_str(), &(), policy));
     }
     has_chat
+}
+
+/// Has devices fetch messages again. Their content is unchanged, so no domain follows this.
+pub fn refresh_messages(
+    tx: &mut Transaction<'_>,
+    conversation: &ConversationId,
+    seqs: &[Sequence],
+) {
+    let events =
+        state_chat::refresh_messages(tx.rows, tx.at, tx.level, (conversation, seqs), tx.batch);
+    tx.emit::<Chat>(events);
 }
 
 /// Runs `apply` unless a request has succeeded before, and returns the output of the first time.

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::{File, describe, download, start, upload};
 use crate::{
     chat::support::refusal,
-    harness::{Client, Request, SECOND, pass, simulate},
+    harness::{ChatSocket, Client, Request, SECOND, pass, simulate},
 };
 
 fn send(sender: &Client, conversation: &str, file: &File) -> Request {
@@ -57,6 +57,29 @@ fn a_recall_ends_the_recipients_access_while_other_messages_keep_the_file() {
             let link = describe(reader, &file.id).await["url"].take();
             assert_eq!(download(&node, &link).await.text(), "payslip");
         }
+    });
+}
+
+#[test]
+fn a_device_is_told_to_fetch_a_message_whose_link_ended_with_a_forwarded_copy() {
+    simulate(async |world| {
+        let node = start(world).await;
+        let [ada, bob, _] = node.enroll(["ada", "bob", "cleo"]).await;
+        let file = upload(&ada, "plan.txt", b"plan").await;
+        send(&ada, "c:ada:bob", &file).ok().await;
+        send(&bob, "c:bob:cleo", &file).ok().await;
+        let phone = ChatSocket::connect(&ada, "phone").await;
+        let stored = link_in(&ada, "c:ada:bob").await;
+
+        let recall = json!({ "how": "GONE_HOW_RECALLED" });
+        bob.post("/v1/conversations/c:bob:cleo/messages/1/withdraw", recall).ok().await;
+        let hint = phone.push("hint", |hint| hint["conversation"] == "c:ada:bob").await;
+        assert_eq!(hint["changed"], true);
+
+        let changed = phone.ok(json!({ "revisionsGet": { "conversation": "c:ada:bob" } })).await;
+        let fresh = &changed["messages"][0]["content"]["file"]["file"]["url"];
+        assert_eq!(download(&node, &stored).await.status, 403);
+        assert_eq!(download(&node, fresh).await.text(), "plan");
     });
 }
 

@@ -109,6 +109,7 @@ impl Domain for Files {
             FileCommand::Expire => {
                 references::release_queued(tx, EXPIRE_MAX);
                 readers::backfill(tx);
+                readers::refresh(tx);
                 expire(tx);
                 return Ok(None);
             }

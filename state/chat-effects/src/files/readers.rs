@@ -3,14 +3,18 @@
 //!
 //! Once a user's file has been in a message, knowing its id gives no access: a user must see a
 //! message that holds it. A link is the same for all readers, so it cannot end for some of them.
-//! When a message goes, the file's links therefore get a new *generation*, and whoever may still
-//! read the file asks for a new link.
+//! When a message goes, the file's links therefore get a new *generation*. Its other messages are
+//! then revised, so that devices fetch them with new links: an image element renews none.
 //!
 //! A file that has never been in a message opens by its id, which only its owner can have given
 //! out, for example in a live chat. So do avatars, and the files without an owner, such as a back
 //! end's stickers.
 
-use alloc::{string::ToString as _, vec::Vec};
+use alloc::{
+    collections::{BTreeMap, BTreeSet},
+    string::ToString as _,
+    vec::Vec,
+};
 
 use proto::{
     im::{ConversationId, Sequence, UserId},
@@ -19,12 +23,14 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_chat::ChatRows;
-use state_machine::{Table, Transaction, key};
+use state_machine::{Table, Transaction, chat, key};
 
 use super::{File, FileId, Files, profiles, references, rows};
 
-/// The most messages of a file that are tried before the search goes by the user's conversations.
-const MESSAGES_TRIED_MAX: usize = 100;
+/// The most messages of one file that are read or revised. A file with more is *widespread*.
+const MESSAGES_MAX: usize = 100;
+/// The most files whose messages one command revises.
+const REFRESHED_FILES_MAX: usize = 10;
 
 /// By file, conversation and sequence number: the messages that hold a file.
 const IN_MESSAGES: Table<(ConversationId, Sequence)> = Table::of::<Files>(12);
@@ -34,6 +40,8 @@ const IN_PROFILES: Table<()> = Table::of::<Files>(13);
 const GENERATIONS: Table<u32> = Table::of::<Files>(14);
 /// One row: how much of what was held before the rule is in the tables above.
 const BACKFILL: Table<Backfill> = Table::of::<Files>(15);
+/// By file: those whose links have ended, and whose other messages are still to be revised.
+const REFRESHES: Table<FileId> = Table::of::<Files>(16);
 
 /// The key of the next row to be indexed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,14 +64,15 @@ pub fn may_read(rows: &dyn View, user: &UserId, file: &File) -> bool {
     let is_visible = |(conversation, seq): (ConversationId, Sequence)| {
         chat.member(&conversation, user).is_some_and(|member| member.visible_from <= seq)
     };
-    let messages = IN_MESSAGES.list(rows, &id.0, MESSAGES_TRIED_MAX);
-    if messages.len() < MESSAGES_TRIED_MAX {
-        return messages.into_iter().any(is_visible);
+    let messages = IN_MESSAGES.list(rows, &id.0, MESSAGES_MAX + 1);
+    let is_widespread = messages.len() > MESSAGES_MAX;
+    if messages.into_iter().any(is_visible) {
+        return true;
     }
     let newest_in = |conversation: ConversationId| {
         IN_MESSAGES.last(rows, &in_conversation(id, &conversation), None)
     };
-    chat.conversations(user).into_iter().filter_map(newest_in).any(is_visible)
+    is_widespread && chat.conversations(user).into_iter().filter_map(newest_in).any(is_visible)
 }
 
 /// How often the links to a file have been ended. A link is signed with this number.
@@ -114,16 +123,47 @@ pub(super) fn set_in_profile(tx: &mut Transaction<'_>, id: FileId, profile: &[u8
 }
 
 /// Ends the links to the files of a message that is gone. Those of an avatar stay, since everybody
-/// would get a new one.
+/// would get a new one. So do those of a widespread file: some message with it goes all the time,
+/// and each would revise all the others.
 pub(super) fn end_links(tx: &mut Transaction<'_>, files: &[FileId]) {
     if !tx.level.has(Rule::FilesFollowMessages) {
         return;
     }
     for id in files {
-        if is_of_user(tx, *id) && !is_in_profile(tx, *id) {
-            let next = link_generation(tx, *id).saturating_add(1);
-            GENERATIONS.put(tx, &id.0, &next);
+        if !is_of_user(tx, *id) || is_in_profile(tx, *id) {
+            continue;
         }
+        let others = IN_MESSAGES.list(tx, &id.0, MESSAGES_MAX + 1).len();
+        if others > MESSAGES_MAX {
+            continue;
+        }
+
+        let next = link_generation(tx, *id).saturating_add(1);
+        GENERATIONS.put(tx, &id.0, &next);
+        if others > 0 {
+            REFRESHES.put(tx, &id.0, id);
+            tx.wake_leader();
+        }
+    }
+}
+
+/// Revises the messages of some files whose links have ended. It waits for the queued releases,
+/// whose messages are gone already.
+pub(super) fn refresh(tx: &mut Transaction<'_>) {
+    if references::is_due(tx) {
+        return;
+    }
+
+    let mut stale: BTreeMap<ConversationId, BTreeSet<Sequence>> = BTreeMap::new();
+    for id in REFRESHES.list(tx, &[], REFRESHED_FILES_MAX) {
+        REFRESHES.remove(tx, &id.0);
+        for (conversation, seq) in IN_MESSAGES.list(tx, &id.0, MESSAGES_MAX) {
+            stale.entry(conversation).or_default().insert(seq);
+        }
+        tx.wake_leader();
+    }
+    for (conversation, seqs) in stale {
+        chat::refresh_messages(tx, &conversation, &Vec::from_iter(seqs));
     }
 }
 
@@ -141,14 +181,18 @@ pub(super) fn before_create(tx: &mut Transaction<'_>) {
     }
 }
 
-/// Whether [`backfill`] has work.
+/// Whether [`backfill`] or [`refresh`] has work.
 pub(super) fn is_due(rows: &dyn View, level: Level) -> bool {
+    needs_backfill(rows, level) || !REFRESHES.list(rows, &[], 1).is_empty()
+}
+
+fn needs_backfill(rows: &dyn View, level: Level) -> bool {
     level.has(Rule::FilesFollowMessages) && rows::is_used(rows) && !is_backfilled(rows)
 }
 
 /// Indexes one page of the messages and profiles that held files before the rule.
 pub(super) fn backfill(tx: &mut Transaction<'_>) {
-    if !is_due(tx, tx.level) {
+    if !needs_backfill(tx, tx.level) {
         return;
     }
     let next = match BACKFILL.get(tx, &[]).unwrap_or(Backfill::Messages(Vec::new())) {

@@ -531,5 +531,23 @@ fn a_file_of_very_many_messages_opens_to_their_readers_until_the_last_is_gone() 
 
     world.wait(HOUR);
     assert_eq!(["ada", "bob"].map(|name| world.may_read(name)), [true, false]);
-    assert_eq!(link_generation(&world.replica.rows, ONE), 120);
+    assert_eq!(link_generation(&world.replica.rows, ONE), 101, "only once 100 are left");
+}
+
+#[test]
+fn a_message_that_goes_revises_the_others_with_its_file_unless_they_are_too_many() {
+    for (others, expected) in [(100, (1, 101)), (101, (0, 1))] {
+        let mut world = World::with_file();
+        for _ in 0..=others {
+            world.send("ada", private(), content(ONE), None);
+        }
+        world.recall(1);
+        world.wait(Duration::ZERO);
+
+        let rows = &world.replica.rows;
+        let messages = (1..=others + 1)
+            .filter_map(|seq| state_chat::ChatRows(rows).message(&private(), Sequence(seq)));
+        let revised = messages.filter(|message| message.revision > 0).count();
+        assert_eq!((link_generation(rows, ONE), revised), expected);
+    }
 }
