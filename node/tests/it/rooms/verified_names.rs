@@ -209,6 +209,25 @@ fn a_disabled_account_loses_its_seat_and_its_token_until_a_host_admits_it_again(
 }
 
 #[test]
+fn an_account_that_was_refused_before_the_raise_to_level_7_stays_refused() {
+    simulate(async |world| {
+        let node = world.node(json!({ "level_max": 6 })).await;
+        let [bob] = LinkBearer::invite(&node, "guest", ["Bob"]).await;
+        manage(&node, "PATCH", "admission", json!({ "waitingRoom": true })).await;
+        let ada = log_in(&node, "phone").await;
+        let knocked = knock(&ada, &bob.link).ok().await;
+        decide(&node, &knocked, false).await;
+
+        node.write_config(json!({}));
+        node.restart().await;
+        node.operator().post("/v1/level/raise", Value::Null).ok().await;
+        let again = knock(&ada, &bob.link).ok().await;
+        assert_eq!(again["identity"], knocked["identity"]);
+        assert_eq!(again["state"], "denied");
+    });
+}
+
+#[test]
 fn the_token_of_a_room_that_has_closed_ends_with_its_account_or_its_login() {
     for (method, path, body) in [
         ("PATCH", "/v1/accounts/ada/state", json!({ "disabled": true })),

@@ -30,7 +30,7 @@ use proto::{
     },
 };
 use state_calls::admissions::{
-    AdmissionAction, AdmissionVerdict, HostingAction, is_guest_of_link, verified_identity,
+    AdmissionAction, AdmissionVerdict, HostingAction, is_guest_of_link, knocking_identity,
 };
 use state_machine::rooms::Rooms;
 use tokio::time::Instant;
@@ -254,7 +254,14 @@ pub async fn knock_as_account(
     link.reach().require(room.as_str())?;
     check_link_lasts(api, &link)?;
 
-    let identity = verified_identity(role.name(), &room, user, api.log.level());
+    let state = api.log.state();
+    let level = api.log.level();
+    let entered = room.clone();
+    let user = user.to_owned();
+    let identity = api
+        .log
+        .read(move |rows| knocking_identity(&state, rows, level, role.name(), &entered, &user))
+        .await?;
     let name = name.get(..name.floor_char_boundary(NAME_BYTES_MAX)).map(str::to_owned);
     // A co-host's role is the account's, so no other user of the device could inherit it.
     let knock = Knock { identity, name, account, cancel, drop_role: false, address };

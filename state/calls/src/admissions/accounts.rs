@@ -12,10 +12,11 @@ use proto::{
         LeaveReason,
         command::{ParticipantAction, RoomAction},
     },
+    store::View,
 };
 use state_machine::{Domain as _, State, Transaction};
 
-use super::{AdmissionAction, AdmissionCommand, Admissions, breakouts::act};
+use super::{AdmissionAction, AdmissionCommand, Admissions, breakouts::act, visitors};
 
 /// The characters of a pseudonym that only the room and the account decide.
 const SALT_LENGTH: usize = 8;
@@ -33,6 +34,25 @@ pub fn verified_identity(role: &str, room: &RoomName, user: &str, level: Level) 
         shown = format!("{shown}{}", pseudonym(&shown, user));
     }
     format!("{role}-.{shown:.19}").into()
+}
+
+/// The identity under which an account knocks. A meeting that remembers the account from before
+/// [`Rule::VerifiedSessionsEnd`] keeps that identity, and with it the hosts' decisions.
+#[must_use]
+pub fn knocking_identity(
+    state: &State,
+    rows: &dyn View,
+    level: Level,
+    role: &str,
+    room: &RoomName,
+    user: &str,
+) -> Identity {
+    let meeting = state.meeting(room);
+    let earlier = verified_identity(role, room, user, Level::BASE);
+    let is_remembered = state.standings.get(meeting.main_room(), &earlier).is_some()
+        || meeting.session(&earlier).is_some()
+        || visitors::is_listed(rows, meeting.main_room(), &earlier);
+    if is_remembered { earlier } else { verified_identity(role, room, user, level) }
 }
 
 /// Whether a link has given this identity, which is in the meeting of `room`, to this account.

@@ -50,7 +50,7 @@ use state_telephony::sip_calls::{self, IdentityDecision};
 
 pub(crate) use self::{accounts::is_verified_as, visitors::withdraw_guests};
 pub use self::{
-    accounts::verified_identity,
+    accounts::{knocking_identity, verified_identity},
     breakouts::BREAKOUTS_MAX,
     hosting::{BREAKOUT_TIMER_MAX, Hosting, HostingAction, HostingCommand, RulesChange},
     telephone_arrivals::{ArrivingTelephone, TelephoneDecisions},

@@ -89,6 +89,12 @@ pub fn visitor(rows: &dyn View, admission: &RoomAdmission, identity: &Identity) 
     })
 }
 
+/// Whether a room has a decision about somebody, or has them on its waiting list.
+pub(super) fn is_listed(rows: &dyn View, room: &RoomName, identity: &Identity) -> bool {
+    let row = row_key(room, identity);
+    VISITORS.get(rows, &row).is_some() || WAITING.get(rows, &row).is_some()
+}
+
 /// All whom a room remembers.
 #[must_use]
 pub fn visitors(rows: &dyn View, admission: &RoomAdmission) -> Vec<Visitor> {
