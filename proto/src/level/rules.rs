@@ -243,19 +243,11 @@ rules! {
     6 Chat OidcRechecks "The identity provider is asked again every hour, and its refusal ends a person's logins.";
     6 Chat BlockStopsTransfer "A user cannot transfer a group to somebody with whom there is a block.";
     6 Chat BlockedNotUnread "A message in a group does not count as unread for those who have blocked its sender.";
-
-    // withdrawals
     7 Access RemovalWithdraws "An API key that has left the files of all nodes is suspended with all that it has made, and so is an application that has left them.";
     7 Calls VerifiedSessionsEnd "A call under a verified name ends with its account's tokens, also after a move into another meeting.";
-
-    // doors
     7 Access KeptSecrets "The cluster keeps each configured secret that has sealed its data, so changing one loses nothing.";
-
-    // calls
     7 Calls EgressEndsWithMeeting "Every egress ends when its room closes. An empty room stays open a minute longer for a broadcast, or after a node's failure.";
     7 Calls RepeatedForwarding "Automatic egress records each forwarding of a participant to a room, and not only the first.";
-
-    // chat
     7 Chat HistoryFromJoinedAt "Without an open history, an imported member sees the messages from their `joinedAt` on.";
     7 Chat PrivateChannelsNotInherited "A community stays without an owner rather than open its private channels to an ordinary member.";
     7 Chat GiftsEndWithCall "The red envelopes of a call expire when its room closes, and its gift ranking is hidden from later members.";
@@ -263,19 +255,11 @@ rules! {
     7 Chat BlocksReachDevices "A block, and its end, make devices fetch the read marks, reactions and thread counts that it changes.";
     7 Chat DisabledTakesNoMessages "A user's private message to a disabled account is refused.";
     7 Chat ChatEndsWithWaitingRoom "The live chat of a closed room ends when its waiting room is turned off.";
-
-    // guards
     7 Access UsageOutlastsDeletion "A deleted application's usage is kept.";
     7 Access LastAdminStays "Operators cannot remove, disable or demote the last admin, even by requests at the same time.";
     7 Chat OidcConfirmations "A person's logins end when the identity provider has failed to confirm them for 12 hours.";
-
-    // recordings
     7 Library DeletionEndsTimeShift "Time shift leaves out a recording whose asset was deleted or has expired. A deletion also ends its downloads.";
     7 Storage BucketRetention "The retention of recordings and screenshots also deletes them from the bucket.";
-
-    // backups
     7 Library MarksStopReplacement "Marks that a video gets while its replacement waits for a review or a request stop that replacement.";
-
-    // cluster
     7 Cluster PinnedKeys "The cluster stores each member's public key, and its links refuse any other key for that member.";
 }
