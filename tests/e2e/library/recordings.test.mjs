@@ -165,6 +165,28 @@ scenario("a deleted recording's file is neither downloaded nor joined, whatever 
   assert.equal((await client.send("DELETE", `/v1/recordings/${name}`)).status, 204);
 });
 
+scenario("a recording that is deleted just after its live does not come back", shared, async ({ room }) => {
+  const { node } = shared;
+  const library = new LibraryClient(node);
+  const { start, stop } = await recorder(node);
+  const [ended, resumed] = [`${room}-ended`, `${room}-resumed`];
+  for (const stream of [ended, resumed]) {
+    await start(stream);
+    await broadcast(node, stream);
+    await library.ask("DELETE", `/v1/assets/${(await playing(node, stream, 2)).asset.id}`);
+  }
+  // Files reach the library in order, so the first has had its turn when the second is there.
+  await stop(ended);
+  await broadcast(node, resumed);
+  await stop(resumed);
+
+  const { id } = await until("the file that went on", async () => (await assetsOf(node, resumed))[0]);
+  const { publication } = await library.prepared(id);
+  assert.deepEqual(await assetsOf(node, ended), []);
+  assert.equal(publication?.state, "stopped");
+  assert.match(publication.fault.message, /begins with what was deleted/);
+});
+
 extended("a live plays as soon as it has ended, and its URLs still hold when the asset is ready", shared, async ({ room: stream }) => {
   const { node } = shared;
   const { start, stop } = await recorder(node);

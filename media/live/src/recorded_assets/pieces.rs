@@ -1,6 +1,6 @@
 //! Makes recorded files the pieces of their streams' open assets.
 
-use std::{path::Path, time::Duration};
+use std::{collections::VecDeque, path::Path, time::Duration};
 
 use media_api::{Exemption, MediaContext, Permit, Scope, id};
 use media_library::{
@@ -12,6 +12,7 @@ use media_model::{
     unit::Timestamp,
 };
 use proto::{
+    error::ErrorCode,
     level::Rule,
     recorded_file::{RecordedFile, RecordingSource},
     utc::Utc,
@@ -40,7 +41,15 @@ pub(crate) struct Pieces {
     /// How long recordings are kept; zero: for ever.
     pub(crate) retention: Duration,
     /// Held while a piece is placed, so that a provisional one never follows its finished file.
-    pub(crate) placing: Mutex<()>,
+    /// It has this node's latest [`OPEN_MAX`] provisional pieces, oldest first.
+    pub(crate) placing: Mutex<VecDeque<ProvisionalPiece>>,
+}
+
+/// The copy of an unfinished file that an asset was given.
+pub(crate) struct ProvisionalPiece {
+    source: RecordingSource,
+    sha256: String,
+    asset: String,
 }
 
 /// A stored file on its way into an asset.
@@ -66,10 +75,19 @@ impl Pieces {
     }
 
     /// Makes a file a piece of its stream's open asset, or of a new one. A repetition adds nothing,
-    /// and neither does a file that has not grown since its provisional piece.
+    /// and neither does a file that has not grown since its provisional piece, even if that piece's
+    /// asset has been deleted.
     pub(crate) async fn add_finished(&self, file: &RecordedFile, path: &Path) -> Result<(), Fault> {
         let blob = self.library.blobs().store(path).await?;
-        let _placing = self.placing.lock().await;
+        let placing = self.placing.lock().await;
+        let is_copy = |it: &&ProvisionalPiece| it.source == file.source && it.sha256 == blob.sha256;
+        if let Some(copy) = placing.iter().rfind(is_copy)
+            && self.is_deleted(&copy.asset).await
+        {
+            self.library.blobs().abandon(&blob.id);
+            return Ok(());
+        }
+
         // The next attempt stores the file again.
         let id = blob.id.clone();
         let added = self.add(file, blob, false).await;
@@ -79,6 +97,10 @@ impl Pieces {
             tracing::warn!(name = file.name, %fault, "a recording's likes and chat are lost");
         }
         Ok(())
+    }
+
+    async fn is_deleted(&self, asset: &str) -> bool {
+        self.library.record(asset).await.is_err_and(|error| error.code == ErrorCode::AssetNotFound)
     }
 
     /// The changes that close an open asset.
@@ -105,12 +127,20 @@ impl Pieces {
     ) -> Result<String, Fault> {
         let blob = self.library.blobs().store(path).await?;
         self.context.log.linearizable().await?;
-        let _placing = self.placing.lock().await;
+        let mut placing = self.placing.lock().await;
         if over.is_cancelled() {
             self.library.blobs().abandon(&blob.id);
             return Err(Fault::cancelled());
         }
-        self.add(file, blob, true).await
+
+        let sha256 = blob.sha256.clone();
+        let asset = self.add(file, blob, true).await?;
+        if placing.len() >= OPEN_MAX {
+            placing.pop_front();
+        }
+        let source = file.source.clone();
+        placing.push_back(ProvisionalPiece { source, sha256, asset: asset.clone() });
+        Ok(asset)
     }
 
     async fn add(
@@ -167,8 +197,29 @@ impl Pieces {
         };
         changes.extend(withholding::of_stream(&self.context, stream, &asset).await?);
         changes.extend(self.publication(&asset, recorded, extended));
+        if continued.is_none() {
+            changes.extend(self.stop_if_deleted(&asset, stream, recorded).await?);
+        }
         self.library.commit(changes).await?;
         Ok(asset)
+    }
+
+    /// The change that keeps an asset from viewers, if its new piece begins with the end of a
+    /// deleted one. The piece is kept, because it may go on with what nobody has deleted.
+    async fn stop_if_deleted(
+        &self,
+        asset: &str,
+        stream: &str,
+        piece: &RecordedFile,
+    ) -> Result<Option<Change>, Fault> {
+        let start = Utc::from_unix_ms(piece.began_at.0).compact();
+        let starts = start.clone()..=start.clone();
+        let closed = self.library.closed_recordings(stream.to_owned(), starts).await?;
+
+        let cause = "the recording begins with what was deleted while the encoder was away; cut \
+                     that off, or publish it as it is";
+        let stop = Change::Publication { asset: asset.into(), change: stop_publication(cause) };
+        Ok(closed.iter().any(|starts| *starts.end() == start).then_some(stop))
     }
 
     /// What a new piece means for the viewers of its asset, which is `extended` unless it is new.
