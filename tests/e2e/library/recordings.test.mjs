@@ -327,6 +327,11 @@ scenario("time shift leaves out a recording while its asset is protected, and pl
   const ban = `/v1/streams/${stream}/ban`;
   await client.ask("PUT", ban, {});
   assert.deepEqual([await statuses(), (await fetch(playlist)).status], [[403, 403], 403], "a ban");
+  const asset = path.split("/").at(-1);
+  for (const [input, body] of [["rerun", { assets: [asset] }], ["failover", { slate: { asset } }]]) {
+    const onAir = await library.send("PUT", `/v1/streams/${stream}-again/${input}`, body);
+    assert.match(onAir.body.detail ?? `the ${input} is accepted`, /has a ban/);
+  }
   await client.ask("DELETE", ban);
   assert.deepEqual([await statuses(), (await fetch(playlist)).status], [[200, 200], 200], "a lifted ban");
   later(await publish(shared.node, stream));

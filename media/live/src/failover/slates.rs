@@ -108,6 +108,7 @@ impl Slates {
         let shown = asset.played_version().or_else(|| asset.originals().next()).or_else(playable);
         // A file that is named is the caller's choice.
         asset.check_broadcast(shown.filter(|_| named.is_none()).as_slice())?;
+        self.library.check_stream_ban(&asset.asset).await?;
 
         let file = named.or_else(|| shown.cloned());
         file.ok_or_else(|| NodeError::new(ErrorCode::FileNotFound, "the asset has no file yet"))

@@ -178,6 +178,7 @@ pub(super) async fn files_of(
     let whole = record.played_version().or_else(|| record.files_of(FileRole::Main).last());
     let files: Vec<_> = whole.map_or_else(|| record.originals().collect(), |file| vec![file]);
     record.check_broadcast(&files)?;
+    library.check_stream_ban(&record.asset).await?;
 
     let refusal = |cause| Err(NodeError::new(ErrorCode::MalformedRequest, cause));
     if whole.is_none() && (files.is_empty() || files.iter().any(|it| !it.file.playable)) {
