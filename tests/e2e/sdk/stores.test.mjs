@@ -17,6 +17,8 @@ import { until } from "../../harness/wait.mjs";
 import { observed, TRANSFERS } from "./stores/transfer.mjs";
 
 const RELEASES = ["0.5.0"];
+/** An app that is offline only reads its store, so a difference that lasts this long is final. */
+const SHOWN_WITHIN_MS = 10_000;
 
 const shared = stage();
 
@@ -41,10 +43,11 @@ for (const release of RELEASES) {
 
       await app.open({ user: ada });
       for (const target of watched) await app.watch(target);
-      await until("the app to show what the release showed", async () => {
+      const showsRecordedState = async () => {
         assert.deepEqual(JSON.parse(JSON.stringify(await app.state())), state);
         return true;
-      });
+      };
+      await until("the app to show what the release showed", showsRecordedState, SHOWN_WITHIN_MS);
 
       await enroll(shared.node, [ada, bob]);
       proxy.heal();

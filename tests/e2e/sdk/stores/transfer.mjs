@@ -38,7 +38,13 @@ export const TRANSFERS = { rust: folderOfFiles, chromium: indexedDb };
 export function observed(client, onStart) {
   async function start(context) {
     const adapter = await client.start(context);
-    await onStart(adapter, context.folder);
+    try {
+      await onStart(adapter, context.folder);
+    } catch (error) {
+      // The app has not got the adapter yet, and a browser that stays would keep the test's process alive.
+      await adapter.kill();
+      throw error;
+    }
     return adapter;
   }
   return { ...client, start };
@@ -77,7 +83,10 @@ async function writeDatabases(databases) {
         for (const [key, value] of entries) store.put(stored(value), key);
       }
     };
-    await new Promise((done) => request.addEventListener("success", done));
+    await new Promise((done, fail) => {
+      request.onsuccess = done;
+      request.onerror = () => fail(new Error(`${name} was not written: ${request.error}`));
+    });
     request.result.close();
   }
 }
