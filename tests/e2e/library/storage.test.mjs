@@ -120,4 +120,13 @@ scenario("on S3 another node finishes the fetch of a killed one; every node serv
   assert.match(`${await store.names()}`, /^library\/BL_/);
   await clients[1].ask("DELETE", `/v1/assets/${id}`);
   await until("the bucket to be empty", async () => (await store.names()).length === 0);
+
+  // After any other answer to HEAD than 423, tus-js-client sends the file again.
+  const waiting = await clients[0].begin(BYTES);
+  await store.close();
+  assert.equal(await clients[0].patch(waiting, 0, bytes), 503);
+  assert.equal((await clients[1].tus("HEAD", waiting)).status, 423);
+  await store.start();
+  await until("the upload to be stored", async () => (await clients[1].offset(waiting)) === BYTES);
+  assert.equal((await clients[0].original(waiting)).sha256, sha256(bytes));
 });

@@ -252,6 +252,7 @@ impl Service {
         chunk: Option<(&Chunk, &mut Pieces)>,
     ) -> Result<Progress, Error> {
         let mut offset = writer.offset().await.map_err(from_tus)?;
+        let asks_for_offset = chunk.is_none();
         if let Some((chunk, body)) = chunk {
             let declared_length = chunk.new_length(offset, upload.length).map_err(from_tus)?;
             declared_length.map_or(Ok(()), |length| self.check_length(length, limits))?;
@@ -276,7 +277,8 @@ impl Service {
         let sha256 = active_upload.sha256(writer.path(), offset).await.map_err(from_tus)?;
         let name = file_name(&Metadata::parse(&upload.metadata).unwrap_or_default().file_name());
         let original = Original { path: writer.path(), sha256, name: &name, omission: None };
-        self.add_original(&upload.asset, original).await?;
+        let added = self.add_original(&upload.asset, original).await;
+        added.map_err(|error| if asks_for_offset { as_locked(error) } else { error })?;
         Ok(complete(offset))
     }
 
@@ -323,6 +325,16 @@ impl Service {
             }
             _ => Err(unknown()),
         }
+    }
+}
+
+/// A passing failure of the store, as the answer to `HEAD`. After any status but 423,
+/// `tus-js-client` gives the upload up, and sends the whole file to a new one.
+fn as_locked(error: NodeError) -> NodeError {
+    if matches!(error.code, ErrorCode::StorageUnavailable | ErrorCode::StorageFull) {
+        NodeError { code: ErrorCode::UploadLocked, ..error }
+    } else {
+        error
     }
 }
 
