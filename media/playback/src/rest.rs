@@ -115,13 +115,38 @@ impl Playback {
         origin: &str,
         api_key: Option<&str>,
     ) -> Result<PlaybackUrls, Error> {
+        let (pass, base) = self.usual_pass(record, origin, api_key);
+        urls::playback_urls(record, &pass, &base)
+    }
+
+    /// The HLS URL that [`Self::urls`] will give once a new asset's tasks or review have ended. It
+    /// opens nothing before then. `None`: the asset waits for neither, or has nothing to stream.
+    #[must_use]
+    pub fn awaited_playlist(
+        &self,
+        record: &AssetRecord,
+        origin: &str,
+        api_key: Option<&str>,
+    ) -> Option<String> {
+        let (pass, base) = self.usual_pass(record, origin, api_key);
+        urls::awaited_playlist(record, &pass, &base)
+    }
+
+    /// A pass for the usual time, and what its URLs begin with.
+    fn usual_pass(
+        &self,
+        record: &AssetRecord,
+        origin: &str,
+        api_key: Option<&str>,
+    ) -> (Pass, String) {
         // The library of an application may have no key.
         let api_key = api_key.filter(|key| self.context.keys.contains(key));
         let maker = api_key.map(|key| LinkMaker::Key(key.to_owned()));
         let until_s = self.now_s() + usual_lifetime_s(record);
         let pass = self.gate().sign(&record.asset.id, until_s, maker.as_ref());
         let public_url = &self.context.access.get().public_url;
-        urls::playback_urls(record, &pass, if public_url.is_empty() { origin } else { public_url })
+        let base: &str = if public_url.is_empty() { origin } else { public_url };
+        (pass, base.to_owned())
     }
 
     /// An asset's paths at this node, for the node's own pages, signed for `seconds`.

@@ -8,6 +8,8 @@ use media_model::{
     FaultKind,
     asset::{AssetSource, AssetState, FileRole, PlaybackUrls},
     encryption::DrmSystem,
+    publication::PublicationState,
+    review::ReviewState,
     track::OfferedTrack,
     unit::Timestamp,
 };
@@ -112,6 +114,23 @@ pub(crate) fn not_ready(record: &AssetRecord) -> Error {
         AssetState::Ready => "the asset has no video or audio",
     };
     NodeError::new(ErrorCode::AssetNotReady, cause).into()
+}
+
+/// The multivariant playlist of a ready asset that waits for its tasks or its review. Its path
+/// stays the same, whichever files those make.
+pub(crate) fn awaited_playlist(record: &AssetRecord, pass: &Pass, base: &str) -> Option<String> {
+    let asset = &record.asset;
+    let awaits_tasks = asset
+        .publication
+        .as_ref()
+        .is_some_and(|it| it.state == PublicationState::Pending && !it.manual);
+    let is_held = asset.review.as_ref().is_some_and(|it| matches!(it.state, ReviewState::Held));
+    let will_stream = asset.state == AssetState::Ready
+        && asset.replaces.is_none()
+        && !selection::streamed(record).is_empty();
+
+    ((awaits_tasks || is_held) && will_stream)
+        .then(|| format!("{base}/library/{}/index.m3u8{}", asset.id, pass.suffix()))
 }
 
 /// Everything that the holder of a pass may fetch. `base` is the node's public URL.

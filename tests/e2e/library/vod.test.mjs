@@ -8,6 +8,7 @@ import { after } from "node:test";
 import { EAGER, ffmpeg, ffprobe, film, LibraryClient, scratch } from "../../harness/library.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
+import { origin } from "./kit/ingest.mjs";
 import { Backend, MpsClient } from "./kit/mps.mjs";
 
 const NEVER = "9999-12-31T23:59:59Z";
@@ -119,7 +120,26 @@ scenario("a pull whose procedure protects the film lasts until that plays, and n
   const stopped = await pulled({ Procedure: "Lost logo" });
   assert.equal(stopped.ErrCode, 60000);
   assert.match(stopped.Message, /picture\.watermarks: .*404/);
+  const failure = await pulledEvent("the stopped fetch's event", (event) => event.PullCompleteEvent?.FileId === stopped.FileId);
+  assert.equal(failure.PullCompleteEvent.ErrCode, 60000);
   await vod.call("DeleteMedia", { FileId: stopped.FileId });
+});
+
+scenario("the event of a pull names the URL that plays once its procedure has protected the film", shared, async ({ later }) => {
+  const logo = await readFile(join(scratch, "poster.png"));
+  let release;
+  const released = new Promise((resolve) => (release = resolve));
+  const slow = later(await origin({ "/logo.png": (_, response) => released.then(() => response.end(logo)) }));
+  const picture = { watermarks: [{ image: { url: `${slow.url}/logo.png` } }] };
+  await library().ask("POST", "/v1/orchestrations", { name: "Slow logo", steps: [{ kind: "adaptive", parameters: { picture } }] });
+  const { TaskId } = await vod.call("PullUpload", { MediaUrl: `${backend.url}/harbour.mp4`, Procedure: "Slow logo" });
+
+  const { FileId, FileUrl } = (await pulledEvent("the fetch's event", (event) => event.PullCompleteEvent?.TaskId === TaskId)).PullCompleteEvent;
+  assert.match(FileUrl, /index\.m3u8/);
+  assert.equal((await fetch(FileUrl)).status, 409);
+  release();
+  await until("the URL to play", async () => (await fetch(FileUrl)).ok);
+  await vod.call("DeleteMedia", { FileId });
 });
 
 scenario("a lecture is processed, reported by events, and given a cover and subtitles", shared, async () => {

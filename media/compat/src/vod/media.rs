@@ -44,7 +44,7 @@ pub(crate) struct Sections(Vec<&'static str>);
 /// An asset with what its description needs.
 pub(super) struct Media<'a> {
     pub(super) record: &'a AssetRecord,
-    /// Empty until it plays.
+    /// Until it plays, at most the playlist that it will have.
     pub(super) urls: PlaybackUrls,
     pub(super) classes: &'a Classes,
 }
@@ -83,12 +83,7 @@ impl Media<'_> {
     pub(super) fn describe_fetch(&self) -> Value {
         let asset = &self.record.asset;
         let mut task = pull_task(asset, Some(self));
-        // Until its procedure has protected it, it has no URLs.
-        let wait = asset.publication.as_ref().filter(|it| !it.manual && !asset.is_published());
-        if let Some(AssetPublication { fault: Some(fault), .. }) = wait {
-            let (code, message) = results::outcome(TaskState::Failed, Some(fault));
-            set(&mut task, "", json!({"ErrCode": code, "Message": message}));
-        } else if wait.is_some() {
+        if self.wait().is_some_and(|wait| wait.fault.is_none()) {
             set(
                 &mut task,
                 "",
@@ -101,6 +96,12 @@ impl Media<'_> {
             "CreateTime": time(asset.created_at),
             "PullUploadTask": task,
         })
+    }
+
+    /// Its publication, if that waits for its procedure or has stopped.
+    fn wait(&self) -> Option<&AssetPublication> {
+        let asset = &self.record.asset;
+        asset.publication.as_ref().filter(|it| !it.manual && !asset.is_published())
     }
 
     /// `MediaSubtitleItem` of the file with this id, unless it is gone.
@@ -232,6 +233,10 @@ pub(super) fn pull_task(asset: &Asset, media: Option<&Media<'_>>) -> Value {
             "MetaData": asset.info.as_ref().map(meta_data),
         });
         set(&mut task, "", made);
+    }
+    if let Some(fault) = media.and_then(|media| media.wait()?.fault.as_ref()) {
+        let (code, message) = results::outcome(TaskState::Failed, Some(fault));
+        set(&mut task, "", json!({"ErrCode": code, "Message": message}));
     }
     task
 }

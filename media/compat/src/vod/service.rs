@@ -8,7 +8,7 @@ use media_library::{
     AssetEdit, AssetRecord, COVER_BYTES_MAX, Change, Library, StagedFile, check_cover,
 };
 use media_model::{
-    asset::{FileRole, NewAsset},
+    asset::{FileRole, NewAsset, PlaybackUrls},
     location::MediaInput,
     review::Verdict,
     task::{NewTask, TemplateKind},
@@ -392,8 +392,12 @@ impl Call<'_> {
     }
 
     fn media<'a>(&'a self, record: &'a AssetRecord) -> Media<'a> {
-        let urls =
-            self.vod.playback.urls(record, self.origin, Some(&self.scope.key)).unwrap_or_default();
+        let (playback, key) = (&self.vod.playback, Some(self.scope.key.as_str()));
+        // Back ends store the URL of an upload's event, which does not wait for the procedure.
+        let urls = playback.urls(record, self.origin, key).unwrap_or_else(|_| PlaybackUrls {
+            hls: playback.awaited_playlist(record, self.origin, key),
+            ..PlaybackUrls::default()
+        });
         Media { record, urls, classes: &self.classes }
     }
 }
