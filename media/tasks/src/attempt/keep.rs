@@ -259,7 +259,7 @@ impl StepResults {
         added_files(&mut self.effects, asset).for_each(|file| file.sources.push(id.clone()));
     }
 
-    /// Warns if a file that the task named, and that had the asset's times, falls short of the
+    /// Warns if a file that the step read, and that had the asset's times, falls short of the
     /// asset's current `record`: the recording has grown, which also sets the new files apart;
     /// or it may still grow; or renditions lack the asset's video or audio.
     fn note_shortfall(
@@ -277,8 +277,10 @@ impl StepResults {
         let warning = if is_recording && tracks::is_outgrown(info, timeline, asset.info.as_ref()) {
             tracks::set_apart(added_files(&mut self.effects, &asset.id))
         } else if is_recording && asset.state == AssetState::Uploading {
-            let consequence = "the new files lack the rest, and renditions and sprites are deleted";
-            Some(format!("the recording is not complete yet; if it goes on, {consequence}"))
+            Some(
+                "the recording is not complete yet; if it goes on, the new files lack the rest"
+                    .into(),
+            )
         } else {
             let whole = asset.info.as_ref().filter(|_| matches!(step, Step::Adaptive(_)));
             whole.and_then(|whole| tracks::lacking_stream(whole, info))
@@ -555,9 +557,9 @@ pub(super) async fn step_results(
         results.set_cover(&asset);
     }
 
-    if input.is_named_file
-        && input.timeline == Timeline::Asset
+    if input.timeline == Timeline::Asset
         && let Ok(record) = attempt.tasks.parts.library.record(&asset).await
+        && (input.is_named_file || is_unfinished_recording(&record.asset))
     {
         results.note_shortfall(&record, &step.step, input, info);
     }
@@ -577,6 +579,25 @@ pub(super) async fn step_results(
         results.set_encryption(attempt, asset, encryption).await;
     }
     Ok(results)
+}
+
+/// Refuses to make renditions or sprites of a recording that may go on, which would delete them.
+pub(super) async fn check_complete(
+    attempt: &Attempt,
+    step: &StepSpec,
+    input: &Input,
+) -> Result<(), Fault> {
+    let is_for_viewers = matches!(step.step, Step::Adaptive(_) | Step::Sprites(_))
+        && step.export().is_none()
+        && input.timeline == Timeline::Asset;
+    if let Some(asset) = input.asset.as_ref().filter(|_| is_for_viewers)
+        && is_unfinished_recording(&attempt.tasks.parts.library.record(asset).await?.asset)
+    {
+        let cause = "the recording is not complete, and the results would lack the rest; \
+                     restart the task after asset_ready";
+        return Err(Fault::new(FaultKind::InvalidParameter, cause));
+    }
+    Ok(())
 }
 
 fn is_unfinished_recording(asset: &Asset) -> bool {

@@ -153,6 +153,7 @@ async fn process(
         return process_written(attempt, task, (spec, step), workspace, written).await;
     }
     let (input, whole) = attempt.input_of_step(task, step, named).await?;
+    keep::check_complete(attempt, step, &input).await?;
     let mut source = media_steps::probe(workspace, &input.file.path, SOURCE).await?;
     *info = earlier.is_none().then(|| whole.unwrap_or_else(|| source.description()));
     if step.step == Step::Probe {
