@@ -270,6 +270,27 @@ extended("a transcode becomes what the asset plays, and nothing of the original 
   assert.deepEqual(await statuses(), [404, 404, 404]);
 });
 
+extended("watermarks over those of a played transcode are reported, and outlast later renditions", shared, async () => {
+  const id = await ready(await make("black.mp4", "-f lavfi -i color=black:s=64x36:r=10:d=1", H264));
+  await ffmpeg("-f", "lavfi", "-i", "color=white:s=16x16", "-frames:v", "1", join(EXPORTS, "white.png"));
+  const image = { object: { location: "exports", path: "/white.png" } };
+  const picture = (corner) => ({ watermarks: [{ image, corner, x: 0, y: 0, width: "50%" }] });
+  const step = async (kind, parameters) => (await library().task({ input: { asset: id }, steps: [{ kind, parameters }] })).steps[0];
+  const isMarkedOnTheRight = async () => {
+    const path = join(scratch, "corner.gray");
+    await ffmpeg("-y", "-i", library().url((await library().play(id)).hls), "-frames:v", "1", "-vf", "crop=8:8:50:4,format=gray", "-f", "rawvideo", path);
+    return readFileSync(path)[0] > 128;
+  };
+
+  await step("transcode", { play: true, picture: picture("topLeft") });
+  assert.equal(await isMarkedOnTheRight(), false);
+  const { warnings } = await step("adaptive", { picture: picture("topRight") });
+  assert.equal(await isMarkedOnTheRight(), true);
+  assert.equal((await step("adaptive", {})).state, "done");
+  assert.equal(await isMarkedOnTheRight(), true, "after renditions that name none");
+  assert.match(`${warnings}`, /stay beneath/);
+});
+
 extended("what is made of an excerpt is stored, and viewers keep the whole", shared, async () => {
   const id = await ready(await make("lesson.mp4", VIDEO, tone(400), H264));
   const steps = [{ kind: "adaptive" }, { kind: "sprites" }, { kind: "preview" }, { kind: "split", parameters: { by: "shots", listOnly: true } }];

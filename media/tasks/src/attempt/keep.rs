@@ -303,6 +303,7 @@ impl StepResults {
         }
 
         let source = source.as_ref().map(|stored| &stored.file);
+        self.products.warnings.extend(marks::overlay_warning(step, source));
         for file in added_files(&mut self.effects, asset) {
             marks::note(step, (source, info), file);
         }

@@ -116,6 +116,29 @@ pub(super) fn lost(old: &[&AssetFile], new: &[&AssetFile]) -> Marks {
     Marks::lost(old, &[old, new].concat())
 }
 
+/// Whether a step's renditions would lack the `watermarks` that the present ones have on top of the
+/// played transcode. [`lost`] misses that if this `source` has watermarks too.
+pub(super) fn omits_upper_watermarks(
+    step: &StepSpec,
+    source: Option<&AssetFile>,
+    watermarks: &[Watermark],
+) -> bool {
+    matches!(step.step, Step::Adaptive(_))
+        && !step.has_watermarks()
+        && !watermarks.is_empty()
+        && source.is_some_and(|it| it.pinned)
+}
+
+/// The warning for a step that draws watermarks over those of a played transcode. Elsewhere, new
+/// watermarks replace the old ones.
+pub(super) fn overlay_warning(step: &StepSpec, source: Option<&AssetFile>) -> Option<String> {
+    let warning = "the played transcode's watermarks stay beneath those of this step; to replace \
+                   them, run a transcode with play on the original file";
+    let is_overlay = step.picture().is_some_and(|it| !it.watermarks.is_empty())
+        && source.is_some_and(|it| it.pinned && it.watermarked);
+    is_overlay.then(|| warning.into())
+}
+
 /// The step with the asset's `watermarks`, if its results would lack them. `None`: it runs as it
 /// is. `lost` is what its [`expected`] file takes from viewers.
 pub(super) fn restore(

@@ -230,12 +230,13 @@ async fn keep_marks(
     let files = record.descriptions();
     let watermarks = record.watermarks(&attempt.tasks.context.access.get().secrets).renditions;
     let are_lasting = attempt.tasks.context.log.level().has(Rule::Publications);
-    let watermarked =
-        match marks::restore(step, marks::lost(&files, &[&result]), watermarks.clone()) {
-            // The commit warns, or drops the renditions. The step's encryption counts either way.
-            Err(_) if !are_lasting || outset.is_overtaken(&files, &[&result]) => None,
-            restored => restored?,
-        };
+    let mut lost = marks::lost(&files, &[&result]);
+    lost.watermarks |= marks::omits_upper_watermarks(step, source, &watermarks);
+    let watermarked = match marks::restore(step, lost, watermarks.clone()) {
+        // The commit warns, or drops the renditions. The step's encryption counts either way.
+        Err(_) if !are_lasting || outset.is_overtaken(&files, &[&result]) => None,
+        restored => restored?,
+    };
 
     outset.marks = Some(Marks::published(&files));
     outset.inherited = watermarked.is_some().then_some(watermarks);
