@@ -5,9 +5,11 @@ use im_server::Chat;
 use platform_protojson::pb;
 use proto::{
     im::{Body, ClientKey, Content, Message, MessageOptions, Sequence},
+    store::View,
     time::LogTime,
 };
 use serde_json::{Value, json};
+use state_chat_effects::files;
 
 /// Converts messages. Cheap to clone.
 #[derive(Clone)]
@@ -20,8 +22,16 @@ impl Wire {
         Self { links: chat.links.clone() }
     }
 
-    /// A stored message.
-    pub(crate) fn message(&self, message: &Message) -> pb::Message {
+    /// A message of the rows that are being read.
+    pub(crate) fn stored(&self, rows: &dyn View, message: &Message) -> pb::Message {
+        let named: Vec<_> = match &message.body {
+            Body::Content(content) => files::named_in(content).collect(),
+            Body::Gone { .. } => Vec::new(),
+        };
+        Self { links: self.links.while_reading(rows, &named) }.message(message)
+    }
+
+    fn message(&self, message: &Message) -> pb::Message {
         let mut message = output::message(message);
         self.links.add_to_message(&mut message);
         message

@@ -15,8 +15,8 @@ use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use platform_auth::{Reloadable, secret::Secrets};
 use platform_http::{Provenance, provenance_from_text, provenance_to_text};
-use proto::{error::ErrorCode, time::LogTime};
-use state_chat_effects::files::{Address, FileId, NAME_BYTES_MAX, Variant};
+use proto::{error::ErrorCode, store::View, time::LogTime};
+use state_chat_effects::files::{Address, FileId, NAME_BYTES_MAX, Variant, link_generation};
 
 use super::wire::{
     contents::visit_contents,
@@ -62,13 +62,25 @@ impl Links {
         Self { path_prefix: Arc::new(path_prefix), ..self }
     }
 
-    /// Has a link end when the generation of its file's links changes.
+    /// Has a link end when the generation of its file's links changes. `generation_of` may lock the
+    /// rows, so whoever is reading them signs with [`Self::while_reading`].
     #[must_use]
     pub fn with_generations(
         self,
         generation_of: impl Fn(FileId) -> u32 + Send + Sync + 'static,
     ) -> Self {
         Self { generation_of: Arc::new(generation_of), ..self }
+    }
+
+    /// Makes links to these files without locking the rows again. A second lock would wait behind a
+    /// writer that waits for the first, and the node would apply nothing more.
+    #[must_use]
+    pub fn while_reading(&self, rows: &dyn View, files: &[FileId]) -> Self {
+        let generations: Vec<(FileId, u32)> =
+            files.iter().map(|id| (*id, link_generation(rows, *id))).collect();
+        self.clone().with_generations(move |file| {
+            generations.iter().find(|(id, _)| *id == file).map_or(0, |(_, generation)| *generation)
+        })
     }
 
     /// Makes the links of reports, which also open a file that is withheld from everybody else.

@@ -6,6 +6,7 @@ use proto::{
         ChatAction, ClientKey,
         message::{Content, File, Preview},
     },
+    store::Memory,
     time::LogTime,
 };
 use state_chat_effects::files::{Address, FileId, Variant};
@@ -37,6 +38,15 @@ fn read(content: pb::Content) -> Content {
     match requests::read(pb::client_frame::Body::Send(send), &actor).unwrap().unwrap().action {
         Some(ChatAction::Send(send)) => send.content,
         other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn a_reader_of_the_rows_signs_without_locking_them_again() {
+    let locking = at(0).with_generations(|_| panic!("the rows are locked already"));
+    for files in [&[SMALL.file][..], &[]] {
+        let link = locking.while_reading(&Memory::default(), files).sign(SMALL, "a.jpg");
+        assert_eq!(link, at(0).sign(SMALL, "a.jpg"));
     }
 }
 

@@ -289,6 +289,7 @@ fn to_wire(rows: &dyn View, links: &Links, report: Report) -> pb::MessageReport 
         Reason::Abuse => pb::ReportReason::Abuse,
         Reason::Illegal => pb::ReportReason::Illegal,
     };
+    let links = &links.while_reading(rows, &files);
     let files = files.into_iter().map(|id| (id.to_string(), links.sign(Address::original(id), "")));
 
     pb::MessageReport {

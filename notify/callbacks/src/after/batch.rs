@@ -83,6 +83,6 @@ impl Reader<'_> {
         let Ok(Answer::Message(message)) = state_chat::query(self.rows, self.now, &query) else {
             return None;
         };
-        Some(json!(self.wire.message(&message)))
+        Some(json!(self.wire.stored(self.rows, &message)))
     }
 }

@@ -57,6 +57,7 @@ pub use self::{
     },
     named::{named_by_action, named_by_profile},
     readers::{link_generation, may_read},
+    references::named_in,
     rows::{FILES, Position, by_id, get, is_used, list, tombstone, trash, usage},
 };
 use crate::callbacks::{self, Kind};

@@ -292,7 +292,7 @@ pub(super) fn named_by(level: Level, content: &Content, options: &MessageOptions
 }
 
 /// The uploaded files of a content, each followed by that of its thumbnail.
-pub(super) fn named_in(content: &Content) -> impl Iterator<Item = FileId> {
+pub fn named_in(content: &Content) -> impl Iterator<Item = FileId> {
     let addresses = content.files().flat_map(|(file, preview)| {
         let thumbnail = preview.and_then(|preview| Thumbnail::parse(&preview.thumbnail));
         [Address::parse(&file.url), thumbnail.map(|thumbnail| thumbnail.address)]
