@@ -140,6 +140,23 @@ fn cursors_and_profiles_of_peers_come_only_on_request() {
 }
 
 #[test]
+fn a_block_and_its_end_bring_the_peers_cursors_to_the_blocked_users_device() {
+    let mut world = World::of(["bob", "cyd", "dan"]);
+    let talk = between("bob", "dan");
+    world.say("bob", &talk, "x").unwrap();
+    world.later(1);
+    world.say("bob", &between("bob", "cyd"), "later").unwrap();
+
+    let mut device = Device::default();
+    device.sync(&world.rows, world.at);
+    for (action, is_shown) in [(RelationAction::Block, false), (RelationAction::Unblock, true)] {
+        world.relate("dan", "bob", action).unwrap();
+        device.sync(&world.rows, world.at);
+        assert_eq!(device.conversations[&talk].peer.is_some(), is_shown);
+    }
+}
+
+#[test]
 fn a_position_from_before_a_restore_is_reset_once() {
     let mut world = World::of(["ada", "bob"]);
     world.say("bob", &between("ada", "bob"), "x").unwrap();
