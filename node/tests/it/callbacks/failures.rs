@@ -128,6 +128,8 @@ fn an_answer_that_may_be_a_refusal_never_passes_an_address_that_fails_closed() {
         let error = ada.refused(send("bob", "spam")).await;
         assert_eq!(error["name"], "CallbackRefused");
         assert_eq!(error["message"], NO_ADVERTISING);
+        backend.answer(|_| Answer::json(json!({})));
+        assert_eq!(ada.refused(send("bob", "spam")).await["name"], "CallbackRefused");
         let undecided: [fn() -> Answer; 4] = [
             || raw(""),
             || Answer::json(json!({ "allow": Value::Null })),

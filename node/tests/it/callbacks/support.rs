@@ -18,7 +18,7 @@ pub(super) fn moderate(call: &Call) -> Answer {
         return Answer::json(json!({ "allow": false, "code": "E42", "message": "no advertising" }));
     }
 
-    let mut changes = json!({});
+    let mut changes = json!({ "allow": true });
     for key in ["content", "name", "about", "notice", "text"] {
         let field = call.json[key].to_string();
         if field.contains("darn") {

@@ -49,8 +49,8 @@ pub struct Changes {
 /// What an answer that may be a refusal means at an address that fails closed.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Ambiguity {
-    /// It has a refusal's `code` or `message`, but no `allow`. Serializers that omit `false` write
-    /// refusals so. As failures, five of them would open the breaker for all users.
+    /// It has a refusal's `code` or `message` but no `allow`, or no field at all. Serializers that
+    /// omit `false` write refusals so. As failures, five would open the breaker for all users.
     Refusal(NodeError),
     /// It is a failure, for this reason.
     Failure(&'static str),
@@ -157,6 +157,11 @@ fn ambiguity(body: &[u8], fields: &Map<String, Value>) -> Option<Ambiguity> {
         None | Some(Value::Null) if may_refuse("code") || may_refuse("message") => {
             Some(Ambiguity::Refusal(refusal(fields)))
         }
+        None if fields.is_empty() => {
+            let code = ErrorCode::CallbackRefused;
+            let message = format!("{}: the answer lacks allow", code.text());
+            Some(Ambiguity::Refusal(NodeError::new(code, message)))
+        }
         Some(Value::Null) => Some(Ambiguity::Failure("allow is null")),
         Some(_) | None => None,
     }
@@ -255,8 +260,8 @@ mod tests {
     }
 
     #[test]
-    fn an_object_without_objections_allows_and_so_does_a_yes_beside_unknown_keys() {
-        for body in ["{}", "\u{feff}{\"allow\":true}", r#"{"allow":true,"id":"CB_1"}"#] {
+    fn a_yes_allows_also_beside_unknown_keys() {
+        for body in ["\u{feff}{\"allow\":true}", r#"{"allow":true,"id":"CB_1"}"#] {
             assert_eq!(parse(body), Ok(Answer::Allow(Box::default())), "{body}");
         }
     }
@@ -274,6 +279,7 @@ mod tests {
         for (body, is_ambiguous) in [
             (r#"{"code":"E42","message":"no ads"}"#, true),
             (r#"{"code":403}"#, true),
+            ("{}", true),
             (r#"{"message":"no ads","name":"x"}"#, true),
             (r#"{"code":0,"message":"no ads"}"#, true),
             (r#"{"code":1,"message":"ok"}"#, true),
