@@ -43,8 +43,8 @@ const REFRESH_FAILURES_PER_LOGIN: u32 = 10;
 const LOG_IN: Endpoint<Anonymous> = Endpoint::post(
     "/v1/sessions",
     Anonymous::proof_in_handler("the account's password, or imAdmin"),
-    "Logs a device in, by a password or by a back end. With a back end's token the password is not \
-     checked, so pass a user's login on without that token. A login that a back end or an \
+    "Logs a device in, by a password or by a back end. A back end's token needs no password and \
+     refuses one, so pass a user's login on without that token. A login that a back end or an \
      operator has made ends when its key is revoked, or the operator loses rights.",
 )
 .names_in_handler()
@@ -94,6 +94,12 @@ async fn log_in(
     let mut provenance = Provenance::default();
     if let Some(backend) = caller.filter(ChatCaller::is_backend) {
         backend.check_may_manage(&user)?;
+        // Checking it would hide the mistake of a back end that passes users' forms on, until
+        // somebody leaves the field empty.
+        if !asked.password.is_empty() {
+            let cause = "a back end's token logs anybody in; to check a password, send no token";
+            return Err(Error::field("password", cause));
+        }
         if chat.shared.log.level().has(Rule::Endings) {
             provenance.clone_from(backend.provenance());
         }

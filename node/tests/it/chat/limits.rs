@@ -73,6 +73,7 @@ fn the_rates_of_rest_requests_and_of_logins_are_configuration() {
         ada.get("/v1/account").ok().await;
 
         let guess = json!({ "user": "ada", "password": "wrong", "device": "laptop" });
+        assert_eq!(node.backend().post("/v1/sessions", guess.clone()).await.status, 400);
         for status in [401, 401, 429] {
             assert_eq!(node.anonymous().post("/v1/sessions", guess.clone()).await.status, status);
         }

@@ -115,8 +115,12 @@ fn later(words: &str) -> Value {
 }
 
 async fn log_in(caller: &Client, user: &str, device: &str) -> Value {
-    let login = json!({ "user": user, "device": device, "password": PASSWORD });
-    caller.post("/v1/sessions", login).ok().await
+    caller.post("/v1/sessions", json!({ "user": user, "device": device })).ok().await
+}
+
+async fn log_in_by_password(node: &Node, user: &str) -> Value {
+    let login = json!({ "user": user, "device": "phone", "password": PASSWORD });
+    node.anonymous().post("/v1/sessions", login).ok().await
 }
 
 /// One of each kind, by one maker. Its user, group and room all have the same name.
@@ -549,7 +553,7 @@ fn a_user_keeps_what_came_of_their_password_and_what_they_have_made_again() {
         let site = Site::start(world).await;
         let (node, leaked) = (&site.node, site.back_end(LEAKED_KEY));
         leaked.post("/v1/accounts", json!({ "user": "ada", "password": PASSWORD })).ok().await;
-        let ada = site.bearer(&log_in(&node.anonymous(), "ada", "phone").await["accessToken"]);
+        let ada = site.bearer(&log_in_by_password(node, "ada").await["accessToken"]);
 
         ada.post("/v1/groups", json!({ "id": "team", "name": "Team" })).ok().await;
         leaked.post("/v1/groups/team/link", Value::Null).ok().await;
@@ -585,7 +589,7 @@ fn a_key_cannot_pass_its_work_off_as_an_operators_or_an_owners() {
         sign_in(node, "staying", "admin").await;
         let account = json!({ "user": "ada", "password": PASSWORD });
         node.backend().post("/v1/accounts", account).ok().await;
-        let ada = site.bearer(&log_in(&node.anonymous(), "ada", "phone").await["accessToken"]);
+        let ada = site.bearer(&log_in_by_password(node, "ada").await["accessToken"]);
         let room = string(&ada.post("/v1/owned-rooms", Value::Null).ok().await["room"]);
         let owner = site.owners_token(&ada, &room, "").await;
 
@@ -666,7 +670,7 @@ fn whoever_comes_by_a_link_ends_with_the_makers_of_that_link_and_not_with_its_si
         let node = &site.node;
         let account = json!({ "user": "eve", "password": PASSWORD });
         node.backend().post("/v1/accounts", account).ok().await;
-        let eve = site.bearer(&log_in(&node.anonymous(), "eve", "phone").await["accessToken"]);
+        let eve = site.bearer(&log_in_by_password(node, "eve").await["accessToken"]);
         let made = eve.post("/v1/owned-rooms", Value::Null).ok().await;
         let room = &string(&made["room"]);
         let owner = site.owners_token(&eve, room, "").await;
