@@ -203,7 +203,7 @@ impl Draft {
             Channel::Voice | Channel::Sms => text::sign(signature, &self.body, to.country()),
         };
         Content {
-            to: to.e164(),
+            to: if self.category.is_call() { to.e164_of_call() } else { to.e164() },
             text,
             language: self.language.clone(),
             signature: signature.to_owned(),

@@ -15,7 +15,8 @@ const BRAZIL: i32 = 55;
 /// A number of a known country and a possible length. `Debug` masks it.
 ///
 /// Mobile numbers of Argentina and Brazil are written with or without a 9. SMS go to the spelling
-/// with it, while rows may be stored under either.
+/// with it, while rows may be stored under either. In Argentina, the spelling without it is also
+/// that of a fixed line, which only a call can reach.
 #[derive(Clone, PartialEq, Eq)]
 pub struct PhoneNumber {
     country: Country,
@@ -24,6 +25,8 @@ pub struct PhoneNumber {
     national: String,
     /// The national number that its MAC is made of.
     spelling: String,
+    /// It was written as an Argentine fixed line is dialled.
+    is_fixed_line: bool,
 }
 
 /// Why a text is no phone number. It never shows the text.
@@ -75,7 +78,20 @@ impl PhoneNumber {
             numbering_plan::read_dialled(&digits, home)
         }?;
         let national = parsed.get_national_significant_number();
-        Self::new(parsed.country_code, &national).ok_or(NumberError::UnknownCountry)
+        let number =
+            Self::new(parsed.country_code, &national).ok_or(NumberError::UnknownCountry)?;
+        // People write a mobile phone's ten digits without any prefix too.
+        Ok(if digits == national { number } else { number.dialled_as_spelled() })
+    }
+
+    /// The number of a call that is queued, from [`Self::e164_of_call`].
+    pub(crate) fn from_call(e164: &str) -> Option<Self> {
+        Self::from_stored(e164).map(Self::dialled_as_spelled)
+    }
+
+    fn dialled_as_spelled(self) -> Self {
+        let is_fixed_line = self.calling_code == ARGENTINA && self.spelling != self.national;
+        Self { is_fixed_line, ..self }
     }
 
     /// A number in E.164 from a row. It keeps its spelling, whatever the plans say of it today.
@@ -87,13 +103,20 @@ impl PhoneNumber {
     fn new(calling_code: i32, spelling: &str) -> Option<Self> {
         let national = with_nine(calling_code, spelling).unwrap_or_else(|| spelling.to_owned());
         let country = numbering_plan::country_of(calling_code, &national)?;
-        Some(Self { country, calling_code, national, spelling: spelling.to_owned() })
+        let spelling = spelling.to_owned();
+        Some(Self { country, calling_code, national, spelling, is_fixed_line: false })
     }
 
     /// The number in E.164, with the plus.
     #[must_use]
     pub fn e164(&self) -> String {
         format!("+{}{}", self.calling_code, self.national)
+    }
+
+    /// The same as a call dials it.
+    pub(crate) fn e164_of_call(&self) -> String {
+        let fixed = without_nine(self.calling_code, &self.national).filter(|_| self.is_fixed_line);
+        fixed.map_or_else(|| self.e164(), |national| format!("+{}{national}", self.calling_code))
     }
 
     /// The same in the spelling of its rows.

@@ -68,8 +68,9 @@ impl Rules {
     /// Refuses the numbers whose owners may earn by a call. Unlike an SMS, a call also goes to no
     /// range that the plans do not know: toll fraud lives on unassigned numbers.
     pub(crate) fn check_callable(&self, number: &PhoneNumber) -> Result<(), NodeError> {
-        let e164 = number.e164();
-        let is_blocked = self.blocked_prefixes.iter().any(|prefix| e164.starts_with(prefix));
+        let (e164, of_sms) = (number.e164_of_call(), number.e164());
+        let covers = |prefix: &String| e164.starts_with(prefix) || of_sms.starts_with(prefix);
+        let is_blocked = self.blocked_prefixes.iter().any(covers);
 
         let cause = match numbering_plan::line_of(&e164) {
             _ if is_blocked => "calls to this range of numbers are blocked",
@@ -192,6 +193,7 @@ mod tests {
 
     use super::{Addressed, CodeRecipient, spoken};
     use crate::{
+        country,
         draft::Draft,
         number::PhoneNumber,
         setup::{
@@ -290,6 +292,35 @@ mod tests {
             (7_000_000, 80_000_000, Some(8_000_000))
         );
         assert_eq!(address(&setup, MOBILE).0.estimate.total_max, 100_000_000);
+    }
+
+    #[test]
+    fn an_argentine_number_is_called_as_it_is_dialled_and_gets_sms_as_a_mobile_phone() {
+        let (fixed, mobile) = ("+541143215678", "+5491143215678");
+        let (calls, texts) = (with_calls(&json!({})), setup(&json!({})));
+        for (typed, called) in [
+            (fixed, fixed),
+            ("011 4321-5678", fixed),
+            (mobile, mobile),
+            ("011 15-4321-5678", mobile),
+            ("11 4321-5678", mobile),
+        ] {
+            // A code goes to the spelling of the number's account.
+            let number = PhoneNumber::parse_in(typed, country::by_name("AR")).unwrap().canonical();
+            let to = |setup: &Setup, channel| {
+                let draft = Draft::code(&Memory::default(), setup, channel, "012345", "");
+                let message = draft.address(setup, &number, LogTime(0)).unwrap();
+                setup.keys.open(&message.sealed).unwrap().to
+            };
+            assert_eq!(to(&calls, Channel::Voice), called, "{typed}");
+            assert_eq!(to(&texts, Channel::Sms), mobile, "{typed}");
+        }
+
+        for prefix in ["+54 11", "+54 9 11"] {
+            let blocking = with_calls(&json!({ "blocked_prefixes": [prefix] }));
+            let queued = PhoneNumber::from_call(fixed).unwrap();
+            assert!(blocking.voice.check_callable(&queued).is_err(), "{prefix}");
+        }
     }
 
     #[test]

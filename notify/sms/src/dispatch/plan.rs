@@ -151,7 +151,7 @@ impl<'a> Planner<'a> {
 
     /// A reload may have blocked the number since its call was queued.
     fn is_callable(&self, e164: &str) -> bool {
-        let number = PhoneNumber::from_stored(e164);
+        let number = PhoneNumber::from_call(e164);
         number.is_some_and(|number| self.setup.voice.check_callable(&number).is_ok())
     }
 
