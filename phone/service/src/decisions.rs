@@ -30,6 +30,7 @@ impl PhoneCall {
             hidden_identity: hidden.map(|hidden| format!("sip_{hidden}").into()),
             direction: self.record.direction,
             has_come_by_pin: self.meeting_pin.is_some(),
+            level: self.phone.log.level(),
         }
     }
 

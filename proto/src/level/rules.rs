@@ -248,6 +248,7 @@ rules! {
     7 Access KeptSecrets "The cluster keeps each configured secret that has sealed its data, so changing one loses nothing.";
     7 Calls EgressEndsWithMeeting "Every egress ends when its room closes. An empty room stays open a minute longer for a broadcast, or after a node's failure.";
     7 Calls RepeatedForwarding "Automatic egress records each forwarding of a participant to a room, and not only the first.";
+    7 Calls NumberForms "A meeting's removal, ban, mute or restriction of a telephone holds for the national and the international form of its number.";
     7 Chat HistoryFromJoinedAt "Without an open history, an imported member sees the messages from their `joinedAt` on.";
     7 Chat PrivateChannelsNotInherited "A community stays without an owner rather than open its private channels to an ordinary member.";
     7 Chat GiftsEndWithCall "The red envelopes of a call expire when its room closes, and its gift ranking is hidden from later members.";

@@ -102,6 +102,27 @@ scenario("decisions hold for a number that was dialled under another identity", 
   await muted.gets("BYE");
 });
 
+scenario("decisions hold for a number in another form, and an admission does not", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const { carrier, dialIn } = await meetingIn(room, later);
+  const dial = await customersOf(room, carrier);
+  await dial("0305550101");
+  await roomsOf(node).removeParticipant(room, "customer");
+  const removed = await dialIn("+49305550101");
+  await dial("0305550102", "muted");
+  await decide(room, "muted", { muted: true });
+
+  const muted = await participantOf(room, await dialIn("+49305550102"));
+  assert.ok(muted.permission.canPublishSources.length > 0);
+  await removed.gets("BYE");
+  await decide(room, muted.identity, { muted: false });
+  const unmuted = await participantOf(room, await dialIn("+49305550102"));
+  assert.notDeepEqual(unmuted.permission.canPublishSources, muted.permission.canPublishSources);
+
+  await manage(node, room, "PATCH", "admission", { locked: true });
+  await (await dialIn("0049305550102")).gets("BYE");
+});
+
 scenario("the next callee of an identity neither undoes a removal nor shares one", shared, async ({ room, later }) => {
   const { node } = shared;
   const { carrier, dialIn } = await meetingIn(room, later);

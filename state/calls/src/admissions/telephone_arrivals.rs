@@ -6,11 +6,12 @@ use alloc::{format, string::String, vec, vec::Vec};
 use proto::{
     grant::{ParticipantKind, Permission},
     id::{Identity, RoomName},
+    level::{Level, Rule},
     media::Source,
     room::Participant,
     store::View,
 };
-use state_machine::State;
+use state_machine::{State, Transaction};
 use state_telephony::{
     sip_calls::{self, Direction, Party, PartyDecisions},
     trunks::PhoneNumber,
@@ -31,6 +32,7 @@ pub struct ArrivingTelephone {
     pub direction: Direction,
     /// The caller has entered the PIN of a meeting.
     pub has_come_by_pin: bool,
+    pub level: Level,
 }
 
 /// What holds for a telephone that may enter.
@@ -56,11 +58,11 @@ struct Alias {
 impl ArrivingTelephone {
     /// `None` if the participant is no call of the cluster.
     pub(super) fn of_participant(
-        rows: &dyn View,
+        tx: &Transaction<'_>,
         room: &RoomName,
         who: &Participant,
     ) -> Option<Self> {
-        let call = sip_calls::call_of(rows, who).filter(|_| who.kind == ParticipantKind::Sip)?;
+        let call = sip_calls::call_of(tx, who).filter(|_| who.kind == ParticipantKind::Sip)?;
         Some(Self {
             room: room.clone(),
             identity: who.identity.clone(),
@@ -68,6 +70,7 @@ impl ArrivingTelephone {
             hidden_identity: None,
             direction: call.direction,
             has_come_by_pin: has_come_by_pin(who),
+            level: tx.level,
         })
     }
 
@@ -121,13 +124,19 @@ impl ArrivingTelephone {
         let digits = number.as_str();
         let shown = [format!("sip_+{digits}"), format!("sip_{digits}")].map(Identity::from);
         let derived = shown.into_iter().chain(self.hidden_identity.clone()).map(Alias::new);
-        let noted = sip_calls::parties(rows, state.meeting(&self.room).main_room(), number);
+        let meeting = state.meeting(&self.room).main_room().clone();
+        let noted = sip_calls::parties(rows, &meeting, number);
 
         for alias in derived.chain(noted.into_iter().map(Alias::from)) {
             match aliases.iter_mut().find(|known| known.identity == alias.identity) {
                 Some(known) => known.decisions = alias.decisions,
                 None => aliases.push(alias),
             }
+        }
+        if self.level.has(Rule::NumberForms) {
+            // As of a former identity, their decisions count, and their seats do not.
+            let others = sip_calls::parties_of_other_forms(rows, &meeting, number).into_iter();
+            aliases.extend(others.map(|party| Alias { is_superseded: true, ..party.into() }));
         }
         aliases
     }

@@ -30,7 +30,7 @@ use state_machine::{
 
 pub use self::parties::{
     IdentityDecision, PARTIES_MAX, Party, PartyDecisions, forget_parties, is_meeting, known_number,
-    note_decision, parties,
+    note_decision, parties, parties_of_other_forms,
 };
 use crate::trunks::PhoneNumber;
 

@@ -36,6 +36,10 @@ const JOINS_WITHIN: Duration = Duration::from_mins(1);
 /// What carriers show for a withheld number: ANONYMOUS, RESTRICTED, UNAVAILABLE, BLOCKED and
 /// UNKNOWN on a keypad.
 const WITHHELD: [&str; 5] = ["266696687", "7378742833", "86282452253", "2562533", "8656696"];
+/// The last digits that two forms of a number share. A national number has up to about ten, and
+/// fewer than seven are an extension.
+const SHARED_DIGITS_MIN: usize = 7;
+const SHARED_DIGITS_MAX: usize = 10;
 
 /// By main room.
 const PARTIES: Table<MeetingParties> = Table::of::<SipCalls>(3);
@@ -123,6 +127,28 @@ pub fn parties(rows: &dyn View, meeting: &RoomName, number: &PhoneNumber) -> Vec
     of_meeting(rows, meeting).into_iter().rev().filter(|party| party.number == *number).collect()
 }
 
+/// The parties of a meeting whose number seems to be this one in another form, the latest first.
+/// That is enough to keep a caller out or muted, but not to let one in.
+#[must_use]
+pub fn parties_of_other_forms(
+    rows: &dyn View,
+    meeting: &RoomName,
+    number: &PhoneNumber,
+) -> Vec<Party> {
+    let is_other_form =
+        |party: &Party| party.number != *number && ends_alike(&party.number, number);
+    of_meeting(rows, meeting).into_iter().rev().filter(is_other_form).collect()
+}
+
+/// Whether two numbers differ only in their prefixes, as 030 123456 and +49 30 123456 do. No node
+/// knows the country of a trunk, so it cannot convert one into the other.
+fn ends_alike(one: &PhoneNumber, other: &PhoneNumber) -> bool {
+    let [one, other] = [one, other].map(|number| number.as_str().trim_start_matches('0'));
+    let shared = one.len().min(other.len()).min(SHARED_DIGITS_MAX);
+    let mut digits = one.bytes().rev().zip(other.bytes().rev()).take(shared);
+    shared >= SHARED_DIGITS_MIN && digits.all(|(left, right)| left == right)
+}
+
 /// Keeps a decision with the number that has the identity now, and returns that number's other
 /// identities. An admission and an unmute also undo what earlier numbers got under this identity,
 /// since a host may have no other name for them.
@@ -137,10 +163,13 @@ pub fn note_decision(
     let holder = row.parties.iter().find(|it| it.identity == *identity && !it.is_superseded);
     let number = holder.map(|it| it.number.clone());
 
+    let heeds_forms = tx.level.has(Rule::NumberForms);
     let mut others = Vec::new();
     for party in &mut row.parties {
         let is_named = party.identity == *identity;
-        let is_of_number = Some(&party.number) == number.as_ref();
+        let is_of_number = number.as_ref().is_some_and(|it| {
+            party.number == *it || (heeds_forms && ends_alike(&party.number, it))
+        });
         if is_of_number && !is_named && !party.is_superseded {
             others.push(party.identity.clone());
         }

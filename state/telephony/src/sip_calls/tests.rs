@@ -162,6 +162,26 @@ fn of_parties_with_one_identity_each_keeps_their_own_decision_until_it_is_undone
 }
 
 #[test]
+fn a_number_is_found_in_its_other_forms_and_an_extension_is_not() {
+    for (dialled, calling, is_found) in [
+        ("030 123456", "+49 30 123456", true),
+        ("+49 30 123456", "0049 30 123456", true),
+        ("(212) 555-0111", "+1 212 555 0111", true),
+        ("8 495 555 0111", "+7 495 555 0111", true),
+        ("+1 213 555 0111", "+1 212 555 0111", false),
+        ("+43 30 123456", "+49 30 123456", false),
+        ("123456", "+49 30 123456", false),
+    ] {
+        let mut replica = Replica::new(DOMAINS);
+        replica.open("hall");
+        dial(&mut replica, dialled).unwrap();
+        let found =
+            parties_of_other_forms(&replica.rows, &"hall".into(), &PhoneNumber::new(calling));
+        assert_eq!(found.len(), usize::from(is_found), "{dialled} and {calling}");
+    }
+}
+
+#[test]
 fn parties_outlive_their_room_only_until_the_end_of_its_meeting() {
     let mut replica = Replica::new(DOMAINS);
     replica.open("hall");
