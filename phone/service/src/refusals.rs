@@ -1,7 +1,10 @@
 //! The incoming calls that this node has refused last. They stay in its memory, so that anybody who
 //! can reach the port cannot write to the log.
 
-use std::{collections::VecDeque, net::IpAddr};
+use std::{
+    collections::{HashMap, VecDeque},
+    net::IpAddr,
+};
 
 use parking_lot::Mutex;
 use phone_core::{call::InviteRefusal, message::Headers};
@@ -14,7 +17,7 @@ use crate::{
 };
 
 /// Refusals that are kept, and those of one address: a scanner must not push out the carrier's.
-pub(crate) const REFUSALS_MAX: usize = 100;
+const REFUSALS_MAX: usize = 100;
 const REFUSALS_OF_SOURCE_MAX: usize = 10;
 
 /// Why an INVITE begins no call.
@@ -100,7 +103,7 @@ impl Refusals {
         let oldest = if is_source_full {
             kept.iter().position(is_of_source)
         } else {
-            (kept.len() >= REFUSALS_MAX).then_some(0)
+            surplus(kept.iter().map(|(old, _)| old).chain([&new]))
         };
 
         if let Some((old, _)) = same.and_then(|index| kept.remove(index)) {
@@ -110,6 +113,31 @@ impl Refusals {
         }
         kept.push_back((new, trace));
     }
+}
+
+/// One list of the refusals of several nodes, the newest first.
+pub(crate) fn merged(mut refusals: Vec<KeptRefusal>) -> Vec<KeptRefusal> {
+    refusals.sort_by_key(|refusal| refusal.at);
+    while let Some(index) = surplus(refusals.iter()) {
+        refusals.remove(index);
+    }
+    refusals.reverse();
+    refusals
+}
+
+/// Which refusal a list that is too long gives up: the oldest of the most frequent reason. Scanners
+/// have many addresses, but fail alike.
+fn surplus<'a>(oldest_first: impl Iterator<Item = &'a KeptRefusal>) -> Option<usize> {
+    let reasons: Vec<&str> = oldest_first.map(|refusal| refusal.reason.as_str()).collect();
+    if reasons.len() <= REFUSALS_MAX {
+        return None;
+    }
+    let mut counts: HashMap<&str, usize> = HashMap::new();
+    for reason in &reasons {
+        *counts.entry(*reason).or_default() += 1;
+    }
+    let most = counts.values().max();
+    reasons.iter().position(|reason| counts.get(reason) == most)
 }
 
 impl KeptRefusal {
@@ -165,5 +193,28 @@ impl Phone {
             count: 1,
         };
         self.refusals.add(kept, self.traces.open(&call_id));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn failed_handshakes_of_many_addresses_push_out_only_each_other() {
+        let refusal = |at: u64| KeptRefusal {
+            at,
+            node: 1,
+            source: format!("2001:db8::{at}"),
+            from: String::new(),
+            to: String::new(),
+            status: 0,
+            reason: if at == 0 { "password" } else { "tls" }.to_owned(),
+            cause: String::new(),
+            count: 1,
+        };
+        let listed = merged((0..300).map(refusal).collect());
+        let times: Vec<u64> = listed.iter().map(|refusal| refusal.at).collect();
+        assert_eq!(times, (201..300).rev().chain([0]).collect::<Vec<u64>>());
     }
 }

@@ -15,7 +15,7 @@ use state_telephony::sip_calls::{self, CallOutcome, Direction, EndedCall, SipCal
 use crate::{
     PhoneService, dial_in,
     peers::Question,
-    refusals::{KeptRefusal, REFUSALS_MAX, RefusedSipCall},
+    refusals::{KeptRefusal, RefusedSipCall, merged},
     registration_states::SipRegistrationState,
     service::Phone,
     traces::{FailedHangUp, SipTrace},
@@ -144,9 +144,7 @@ async fn list(
     );
     let mut refused = phone.refusals.list();
     refused.extend(theirs.into_iter().flatten());
-    refused.sort_by_key(|refusal| refusal.at);
-    refused.reverse();
-    refused.truncate(REFUSALS_MAX);
+    let refused = merged(refused);
 
     Ok(Json(SipCallList {
         enabled: true,
