@@ -102,7 +102,7 @@ pub enum TransferFailure {
     /// The carrier has refused the REFER, or the destination the call.
     Refused(Status),
     TimedOut,
-    /// The carrier has stopped reporting, without a result.
+    /// The carrier has stopped reporting without a result, or has not said whose result it is.
     Unreported,
     CallEnded,
     /// The call is not answered, or another transfer is under way.

@@ -24,6 +24,8 @@ pub(super) struct Transfer {
     has_id: bool,
     /// Until when a failure without an `id` counts for it, once it is overdue.
     may_fail_until: Duration,
+    /// A failure without an `id` has counted for an earlier transfer, and may have been its own.
+    may_have_failed: bool,
 }
 
 impl Call {
@@ -46,6 +48,7 @@ impl Call {
             gives_up_at,
             has_id: false,
             may_fail_until: gives_up_at + RINGS_FOR,
+            may_have_failed: false,
         });
         self.send(refer.with("Refer-To", &format!("<{target}>")).with_all(headers), now);
     }
@@ -69,6 +72,7 @@ impl Call {
             {
                 // The result may have been its own. It would then take the next one's, and so on.
                 current.may_fail_until = now;
+                current.may_have_failed = true;
             }
             self.on_transfer_result(sequence, result, now);
         }
@@ -113,8 +117,13 @@ impl Call {
 
     /// Stops waiting for the result of the current transfer.
     pub(super) fn give_up_transfer(&mut self) {
-        let failure =
-            if self.has_ended { TransferFailure::CallEnded } else { TransferFailure::TimedOut };
+        let failure = if self.has_ended {
+            TransferFailure::CallEnded
+        } else if self.transfer.is_some_and(|it| it.may_have_failed && !it.has_id) {
+            TransferFailure::Unreported
+        } else {
+            TransferFailure::TimedOut
+        };
         self.leave_transfer_overdue(failure);
     }
 

@@ -496,7 +496,8 @@ fn the_late_failure_of_a_transfer_is_not_that_of_the_next() {
 fn a_transfer_that_is_never_reported_takes_one_failure_at_most_and_none_after_minutes() {
     let busy = || CallOutput::Transferred(Err(TransferFailure::Refused(Status::new(486))));
     let timed_out = || CallOutput::Transferred(Err(TransferFailure::TimedOut));
-    for (pause_s, second) in [(30, timed_out()), (210, busy())] {
+    let unreported = CallOutput::Transferred(Err(TransferFailure::Unreported));
+    for (pause_s, second) in [(30, unreported), (210, busy())] {
         let (mut line, _) = Line::answered(&invite(1));
         line.transfer();
         line.pass(pause_s);
