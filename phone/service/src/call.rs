@@ -58,6 +58,9 @@ const RING_EVERY: Duration = Duration::from_mins(1);
 /// How long a telephone stays alone after its agent has failed for good. The back end has this long
 /// to send somebody else.
 const ABANDONED_FOR_MAX: Duration = Duration::from_secs(15);
+/// How long a telephone stays in a room whose audio it cannot decrypt. An agent has this long to
+/// bring some that it can hear.
+const ENCRYPTED_FOR_MAX: Duration = Duration::from_secs(15);
 /// The resolution of a call's deadlines.
 pub(crate) const CHECK_EVERY: Duration = Duration::from_millis(250);
 pub(crate) const STATUS: &str = "sip.callStatus";
@@ -118,6 +121,8 @@ pub(crate) struct PhoneCall {
     answered_at: Option<Instant>,
     /// See [`Self::is_abandoned`].
     abandoned_at: Option<Instant>,
+    /// See [`Self::has_only_encrypted_audio`].
+    encrypted_since: Option<Instant>,
     /// The keys to send when an outgoing call is answered.
     pub(crate) extension: Vec<Keystroke>,
     /// The request that waits for the answer to an outgoing call.
@@ -206,6 +211,7 @@ impl PhoneCall {
             is_answering: false,
             answered_at: None,
             abandoned_at: None,
+            encrypted_since: None,
             extension: Vec::new(),
             awaiting_answer: None,
             hidden_numbers: Vec::new(),
@@ -349,6 +355,12 @@ impl PhoneCall {
             self.is_abandoned().then(|| self.abandoned_at.unwrap_or_else(Instant::now));
         if self.abandoned_at.is_some_and(|at| at.elapsed() >= ABANDONED_FOR_MAX) {
             return Err(Ending::abandoned());
+        }
+        self.encrypted_since = self
+            .has_only_encrypted_audio()
+            .then(|| self.encrypted_since.unwrap_or_else(Instant::now));
+        if self.encrypted_since.is_some_and(|at| at.elapsed() >= ENCRYPTED_FOR_MAX) {
+            return Err(Ending::encrypted());
         }
         if self.rang_at.elapsed() >= RING_EVERY {
             self.rang_at = Instant::now();

@@ -110,6 +110,11 @@ impl Ending {
         Self::new(503, LeaveReason::Removed, "its agent failed, and nobody else came")
     }
 
+    pub(crate) fn encrypted() -> Self {
+        let cause = "all audio of the room is encrypted end to end, and a telephone has no key";
+        Self::new(488, LeaveReason::MediaFailed, cause)
+    }
+
     pub(crate) fn too_long() -> Self {
         Self::new(487, LeaveReason::ClientInitiated, "the call reached its longest duration")
     }

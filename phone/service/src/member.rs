@@ -224,6 +224,16 @@ impl PhoneCall {
             .any(|(_, track)| track.kind == MediaKind::Audio && track.encryption == 0)
     }
 
+    /// Whether the others publish audio, all of it encrypted end to end.
+    pub(crate) fn has_only_encrypted_audio(&self) -> bool {
+        let Some(Member { room, identity, .. }) = &self.member else { return false };
+        let state = self.phone.log.state();
+        let others = state.rooms.participants(room).filter(|who| who.identity != *identity);
+        let tracks = others.flat_map(|who| who.publications.values());
+        let mut audio = tracks.filter(|track| track.kind == MediaKind::Audio).peekable();
+        audio.peek().is_some() && audio.all(|track| track.encryption != 0)
+    }
+
     pub(crate) async fn on_room(&mut self, wake: RoomWake) -> Result<(), Ending> {
         let Some(member) = &mut self.member else { return Ok(()) };
         let event = match wake {
