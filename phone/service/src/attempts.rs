@@ -47,7 +47,12 @@ impl Attempts {
             Some(number) => self.wrong_pins_of_caller.is_exhausted(&key(trunk, number.as_str())),
             None => self.wrong_pins_of_trunk.has(&key(trunk, ""), WRONG_PINS_WITHOUT_NUMBER_MAX),
         };
-        !is_caller_out && !self.wrong_pins_of_trunk.is_exhausted(trunk)
+        !is_caller_out && !self.are_pins_locked(trunk)
+    }
+
+    /// Whether no caller of the trunk may try a PIN.
+    pub(crate) fn are_pins_locked(&self, trunk: &str) -> bool {
+        self.wrong_pins_of_trunk.is_exhausted(trunk)
     }
 
     pub(crate) fn count_wrong_pin(&self, trunk: &str, caller: &str) {

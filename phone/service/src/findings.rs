@@ -40,6 +40,12 @@ const LIMIT_REACHED: Condition = Condition::new(
 )
 .brief();
 
+const PINS_LOCKED: Condition = Condition::new(
+    "pinsLocked",
+    "Somebody may be guessing PINs under many numbers. Ask your carrier to block those calls.",
+    "/docs/calls/telephone.html#ask-callers-for-a-pin",
+);
+
 /// The inbound calls that have failed in a row, by the id of their trunk or rule.
 #[derive(Default)]
 pub(crate) struct InboundFailures(Mutex<HashMap<String, u32>>);
@@ -87,6 +93,15 @@ impl Phone {
         };
         if is_fault {
             self.inbound_failures.add(trunk, &format!("{cause} (from {})", parties.source));
+        }
+    }
+
+    /// Counts a wrong PIN, and reports a trunk that it locks.
+    pub(crate) fn note_wrong_pin(&self, trunk: &str, caller: &str) {
+        self.attempts.count_wrong_pin(trunk, caller);
+        if self.attempts.are_pins_locked(trunk) {
+            let text = "has had too many wrong PINs, and refuses all PINs for up to ten minutes";
+            PINS_LOCKED.occurred(trunk, format_args!("The trunk {trunk} {text}"));
         }
     }
 

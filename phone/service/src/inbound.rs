@@ -264,7 +264,7 @@ impl PhoneCall {
                 self.announce(Cue::Accepted);
                 return Ok(rule);
             }
-            self.phone.attempts.count_wrong_pin(&self.record.trunk, &self.record.from);
+            self.phone.note_wrong_pin(&self.record.trunk, &self.record.from);
             cue = Cue::AskAgain;
         }
         self.announce_whole(Cue::Refused).await;

@@ -449,6 +449,21 @@ extended("a call into a room with only encrypted audio is refused", shared, asyn
   assert.match((await endOfCallTo(node, number)).cause, /encrypted end to end/);
 });
 
+extended("the health reports a trunk whose PINs are locked", shared, async ({ room, later }) => {
+  const { node } = shared;
+  const number = await numberOfRoom(node, room, { pin: "4711" });
+  const carrier = later(await Carrier.listen());
+  const calls = [];
+  for (let caller = 0; caller < 34; caller += 1) {
+    calls.push(await carrier.call(node, newNumber(), number));
+    await calls[caller].response();
+  }
+  for (const call of calls) call.press("1#1#1#");
+
+  await until("the finding", async () => (await findingsNamed(node, "pinsLocked")).length === 1);
+  assert.equal((await (await carrier.call(node, ADA, number)).response()).status, 403);
+});
+
 extended("settings bring back early media and beeps, and replace a prompt", {}, async ({ room, later }) => {
   const start = async (keys) => {
     const node = await StoaNode.start({ config: SIP_SECTION + keys });
