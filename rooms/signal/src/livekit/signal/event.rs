@@ -106,10 +106,17 @@ impl Signal {
         candidates.into_iter().for_each(|candidate| self.send(candidate));
         self.request_backups();
         let refused = sections.iter().filter(|section| !section.inbound);
-        // The client hears of it when the node has ended them.
         for track in self.uplink.answered(refused.map(|section| section.mid).collect()) {
-            self.send_to_node(SessionMessage::Unpublish { track });
+            self.end_without_codec(track);
         }
+    }
+
+    /// Ends a track whose section was refused. `TrackUnpublished` follows, but has no reason.
+    fn end_without_codec(&mut self, track: TrackSid) {
+        tracing::info!(participant = %self.me.sid, %track, "a track has no codec that is forwarded");
+        let message = format!("the track {track} is offered in no codec that this room forwards");
+        self.respond(0, Reason::UnsupportedType, &message, None::<Echo>);
+        self.send_to_node(SessionMessage::Unpublish { track });
     }
 
     /// The candidates of a connection's first description, once more by themselves: the clients'
@@ -141,7 +148,7 @@ impl Signal {
         let answer = self.uplink.confirm(cid, convert::track_info(publication));
         self.send(Response::TrackPublished(answer));
         if !is_possible {
-            self.send_to_node(SessionMessage::Unpublish { track: publication.sid.clone() });
+            self.end_without_codec(publication.sid.clone());
         }
     }
 

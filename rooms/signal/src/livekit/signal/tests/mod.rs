@@ -617,11 +617,13 @@ fn a_track_whose_section_is_refused_ends_in_whatever_order_it_came() {
     };
     let answer =
         || SessionEvent::Answer { request: 1, sdp: String::new(), sections: vec![section()] };
+    let is_told_why = |bench: &Bench| matches!(bench.sent.last(), Some(Response::RequestResponse(it)) if it.reason() == Reason::UnsupportedType);
     let sdp = "m=video 9 X 96\na=mid:0\na=msid:s cam\n";
     let mut bench = Bench::up(|_| ());
     bench.publish("cam", "TR_cam");
     bench.request(offer(1, sdp));
     bench.event(answer());
+    assert!(is_told_why(&bench));
     assert!(
         matches!(bench.reported.as_slice(), [SessionMessage::Unpublish { track }] if track.as_str() == "TR_cam")
     );
@@ -633,6 +635,7 @@ fn a_track_whose_section_is_refused_ends_in_whatever_order_it_came() {
     bench.event(answer());
     assert!(bench.reported.is_empty());
     bench.publish("cam", "TR_cam");
+    assert!(is_told_why(&bench));
     assert!(matches!(bench.reported.as_slice(), [SessionMessage::Unpublish { .. }]));
 }
 
