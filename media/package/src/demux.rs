@@ -32,6 +32,7 @@ pub struct Demuxer {
     lead: Time,
     /// The moment at which the stream begins.
     from: Time,
+    left_out: Option<UnplayableFile>,
 }
 
 #[derive(Debug)]
@@ -52,7 +53,14 @@ impl Demuxer {
     #[must_use]
     pub fn open_at(file_bytes: u64, from: Time) -> Box<dyn FileDemuxer> {
         let indexer = Some(Indexer::new(file_bytes).with_samples_max(SAMPLES_MAX));
-        Box::new(Self { indexer, file_bytes, cursors: Vec::new(), lead: Time(0), from })
+        Box::new(Self {
+            indexer,
+            file_bytes,
+            cursors: Vec::new(),
+            lead: Time(0),
+            from,
+            left_out: None,
+        })
     }
 
     /// For tracks that an [`Indexer`] has found within its own, wider limits. It appends their
@@ -65,8 +73,14 @@ impl Demuxer {
         file_bytes: u64,
         units: &mut Vec<Unit>,
     ) -> Result<Self, UnplayableFile> {
-        let mut demuxer =
-            Self { indexer: None, file_bytes, cursors: Vec::new(), lead: Time(0), from: Time(0) };
+        let mut demuxer = Self {
+            indexer: None,
+            file_bytes,
+            cursors: Vec::new(),
+            lead: Time(0),
+            from: Time(0),
+            left_out: None,
+        };
         demuxer.begin(tracks, units)?;
         Ok(demuxer)
     }
@@ -157,6 +171,7 @@ impl FileDemuxer for Demuxer {
         if let Some(mut indexer) = self.indexer.take() {
             indexer.feed(&bytes)?;
             let Some(wanted) = indexer.wanted() else {
+                self.left_out = indexer.left_out().map(UnplayableFile);
                 return self.begin(indexer.finish()?, units);
             };
             if wanted.end - wanted.start > INDEX_BYTES_MAX {
@@ -170,6 +185,10 @@ impl FileDemuxer for Demuxer {
             units.push(Unit::Frame(Frame { data: oriented(&cursor.track, bytes), ..frame }));
         }
         Ok(())
+    }
+
+    fn left_out(&self) -> Option<&UnplayableFile> {
+        self.left_out.as_ref()
     }
 }
 

@@ -51,8 +51,8 @@ pub(crate) fn open(init: &[u8]) -> Result<Box<dyn SegmentDemuxer>, UnplayableFil
         configs.extend(config);
     }
 
-    let left_out =
-        unplayable.first().map(|(_, codec)| UnplayableFile(format!("{codec} cannot be played")));
+    let left_out = unplayable.first().map(|(_, codec)| format!("{codec} cannot be played"));
+    let left_out = left_out.or_else(|| indexer.left_out()).map(UnplayableFile);
     if configs.is_empty() {
         let empty = PackageError::Unsupported("segments without video or audio that browsers play");
         return Err(left_out.unwrap_or_else(|| empty.into()));

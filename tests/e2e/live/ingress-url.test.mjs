@@ -120,15 +120,20 @@ async function play(room, later, name, { seconds = 2, query = "", more = [] }) {
   return show.asked;
 }
 
-scenario("audio that an ingress leaves out is a fault of its stream", shared, async ({ room, later }) => {
-  const show = later(await serveShow(room, "show.flv", 20, ["-c:a", "adpcm_swf", "-ar", "22050"]));
-  const { ingressId } = await create(shared.node, room, `${show.url}/show.flv`);
+scenario("a track that an ingress leaves out is a fault of its stream", shared, async ({ room, later }) => {
   const headers = { authorization: `Bearer ${await token({ roomRecord: true }, { identity: "backend" })}` };
-  await until("the fault", async () => {
-    const { lives } = await (await fetch(`${shared.node.http}/v1/streams`, { headers })).json();
-    return /audio codec 0x1 is not supported/.test(lives.find(({ stream }) => stream === ingressId).faults);
-  });
-  await client(shared.node).deleteIngress(ingressId);
+  for (const [index, [name, coding, fault]] of [
+    ["show.flv", ["-c:a", "adpcm_swf", "-ar", "22050"], /audio codec 0x1 is not supported/],
+    ["show.mp4", ["-c:a", "alac"], /audio in alac cannot be played/],
+  ].entries()) {
+    const show = later(await serveShow(`${room}-${index}`, name, 20, coding));
+    const { ingressId } = await create(shared.node, `${room}-${index}`, `${show.url}/${name}`);
+    await until(`the fault of ${name}`, async () => {
+      const { lives } = await (await fetch(`${shared.node.http}/v1/streams`, { headers })).json();
+      return fault.test(lives.find(({ stream }) => stream === ingressId).faults);
+    });
+    await client(shared.node).deleteIngress(ingressId);
+  }
 });
 
 scenario("a playlist is played once, from its first segment to its last", shared, async ({ room, later }) => {

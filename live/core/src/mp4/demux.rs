@@ -18,6 +18,9 @@ pub trait FileDemuxer: Send {
     /// # Errors
     /// The file is damaged or too large, or its codecs are not those of a stream.
     fn feed(&mut self, bytes: Bytes, units: &mut Vec<Unit>) -> Result<(), UnplayableFile>;
+
+    /// Why a track is left out, if one is. That is known before the first unit.
+    fn left_out(&self) -> Option<&UnplayableFile>;
 }
 
 /// Turns the segments that share an initialization segment into a stream, in decoding order.

@@ -1,6 +1,9 @@
 //! An MP4 file as the source of a stream.
 
-use std::{convert::Infallible, sync::Arc};
+use std::{
+    convert::Infallible,
+    sync::{Arc, OnceLock},
+};
 
 use live_core::{media::Unit, mp4::OpenDemuxer};
 use reqwest::Url;
@@ -25,6 +28,7 @@ pub(super) struct Mp4Reader {
     /// The frames that earlier attempts have played, and that are still to be passed over.
     to_skip: u64,
     has_frame_out: bool,
+    left_out: Arc<OnceLock<String>>,
     _task: JoinSet<()>,
 }
 
@@ -46,16 +50,30 @@ impl Mp4Reader {
         progress: &PullProgress,
     ) -> Self {
         let (out, units) = mpsc::channel(AHEAD_MAX);
+        let left_out = Arc::new(OnceLock::new());
+        let noted = Arc::clone(&left_out);
         let mut task = JoinSet::new();
         task.spawn(spawn::boxed(async move {
-            let Err(end) = read(file, open_demuxer, &out).await;
+            let Err(end) = read(file, open_demuxer, &out, &noted).await;
             let _ = out.send(Err(end)).await;
         }));
 
         let mut shared = progress.lock();
         shared.has_unread = true;
         let to_skip = shared.frames_played;
-        Self { units, progress: progress.clone(), to_skip, has_frame_out: false, _task: task }
+        Self {
+            units,
+            progress: progress.clone(),
+            to_skip,
+            has_frame_out: false,
+            left_out,
+            _task: task,
+        }
+    }
+
+    /// Why a track of the file is not played.
+    pub(super) fn left_out(&self) -> Option<String> {
+        self.left_out.get().cloned()
     }
 
     /// The next unit, as soon as it is read. The end of the file is [`PullError::Ended`].
@@ -81,6 +99,7 @@ async fn read(
     mut file: RemoteFile,
     open_demuxer: OpenDemuxer,
     out: &mpsc::Sender<Result<QueuedUnit, PullError>>,
+    left_out: &OnceLock<String>,
 ) -> Result<Infallible, PullError> {
     let mut demuxer = open_demuxer(file.file_bytes());
     let room = Arc::new(Semaphore::new(AHEAD_BYTES_MAX as usize));
@@ -89,6 +108,9 @@ async fn read(
         let range = demuxer.wanted().ok_or(PullError::Ended)?;
         let bytes = file.read(range).await?;
         demuxer.feed(bytes, &mut units)?;
+        if let Some(reason) = demuxer.left_out() {
+            left_out.get_or_init(|| reason.to_string());
+        }
         for unit in units.drain(..) {
             let bytes = if let Unit::Frame(frame) = &unit { frame.data.len() } else { 0 };
             let bytes = u32::try_from(bytes).unwrap_or(u32::MAX).min(AHEAD_BYTES_MAX);

@@ -74,7 +74,7 @@ impl PullReader {
             PullInput::Rtmp(player) => player.dropped_audio().map(|error| error.to_string()),
             PullInput::Flv(flv) => flv.1.dropped_audio().map(|error| error.to_string()),
             PullInput::Hls(reader) => reader.left_out(),
-            PullInput::Mp4(_) => None,
+            PullInput::Mp4(reader) => reader.left_out(),
             PullInput::Rtsp(player) => player.fault().map(str::to_owned),
         }
     }

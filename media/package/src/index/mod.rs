@@ -53,6 +53,11 @@ impl Indexer {
         Self { samples_max, ..self }
     }
 
+    /// Why [`Self::finish`] will lack the file's video or its audio.
+    pub(crate) fn left_out(&self) -> Option<String> {
+        self.movie.as_ref()?.left_out()
+    }
+
     /// The first video track and the audio tracks, on one timeline that begins at 0. Tracks in
     /// other codecs are left out.
     ///

@@ -3,7 +3,7 @@
 use super::{Sample, Track, entry::Entry, table};
 use crate::{
     PackageError,
-    boxes::{Fields, all, find},
+    boxes::{Fields, Name, all, children, find},
 };
 
 /// Samples of all tracks: 12 hours at 60 frames a second with audio, 160 MiB in memory.
@@ -17,6 +17,9 @@ const TICKS_MAX: u64 = 1 << 60;
 #[derive(Debug)]
 pub(super) struct Movie {
     pub(super) tracks: Vec<StoredTrack>,
+    /// The last video and the last audio track that could not be read, by their sample entries.
+    unread_video: Option<Name>,
+    unread_audio: Option<Name>,
     pub(super) is_fragmented: bool,
     /// How many more samples are accepted.
     pub(super) samples_left: usize,
@@ -56,12 +59,18 @@ impl Movie {
         let extends = find(moov, &[b"mvex"]);
         let mut movie = Self {
             tracks: Vec::new(),
+            unread_video: None,
+            unread_audio: None,
             is_fragmented: extends.is_some(),
             samples_left: samples_max,
         };
         for trak in all(moov, b"trak") {
             let Some(tables) = find(trak, &[b"mdia", b"minf", b"stbl"]) else { continue };
-            let Some(entry) = find(tables, &[b"stsd"]).and_then(Entry::read) else { continue };
+            let Some(stsd) = find(tables, &[b"stsd"]) else { continue };
+            let Some(entry) = Entry::read(stsd) else {
+                movie.note_unread(trak, stsd);
+                continue;
+            };
             let (id, mut track) =
                 header(trak, entry).ok_or(PackageError::Damaged("track header"))?;
             let alike =
@@ -86,6 +95,25 @@ impl Movie {
             });
         }
         Ok(movie)
+    }
+
+    /// Why it lacks the video or the audio that the file has.
+    pub(super) fn left_out(&self) -> Option<String> {
+        let lacks = |is_video: bool| self.tracks.iter().all(|it| it.track.is_video() != is_video);
+        let video = self.unread_video.filter(|_| lacks(true)).map(|name| ("video", name));
+        let audio = self.unread_audio.filter(|_| lacks(false)).map(|name| ("audio", name));
+        let (kind, name) = video.or(audio)?;
+        Some(format!("{kind} in {} cannot be played", name.escape_ascii()))
+    }
+
+    /// Subtitles, chapters and time codes are missed by nobody (section 8.4.3).
+    fn note_unread(&mut self, trak: &[u8], stsd: &[u8]) {
+        let name = stsd.get(8..).and_then(|entries| children(entries).next()).map(|entry| entry.0);
+        match find(trak, &[b"mdia", b"hdlr"]).and_then(|handler| handler.get(8..12)) {
+            Some(b"vide") => self.unread_video = name,
+            Some(b"soun") => self.unread_audio = name,
+            _ => {}
+        }
     }
 }
 

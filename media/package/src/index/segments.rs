@@ -35,6 +35,11 @@ impl SegmentIndexer {
         if has_fragment { Ok(()) } else { Err(PackageError::Damaged("segment")) }
     }
 
+    /// Why [`Self::tracks`] lacks the stream's video or its audio.
+    pub(crate) fn left_out(&self) -> Option<String> {
+        self.movie.left_out()
+    }
+
     /// Each track, with the ticks that its edit list adds to the times of its samples. Unlike
     /// those of a file, it may have no samples, and may begin with any frame.
     pub(crate) fn tracks(&self) -> impl Iterator<Item = (&Track, i64)> {
