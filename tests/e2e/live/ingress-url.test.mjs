@@ -154,6 +154,12 @@ extended("a server without ranges sends an MP4 file twice", shared, async ({ roo
   assert.deepEqual(await play(room, later, "show.mp4", { more: FILLED }), Array(2).fill("show.mp4"));
 });
 
+extended("a still picture of an FLV file without audio lasts its time", shared, async ({ room, later }) => {
+  const began = performance.now();
+  await play(room, later, "show.flv", { more: ["-an", "-vf", "setpts='PTS+gte(N,15)*12/TB'"] });
+  assert.ok(performance.now() - began > 13_000);
+});
+
 extended("a playlist is seen and heard", shared, ({ room, later }) => watch(room, later, "show.m3u8"));
 
 extended("an FLV file is seen and heard in real time", shared, ({ room, later }) => watch(room, later, "show.flv"));

@@ -1,5 +1,7 @@
 //! An open source of any protocol, and the pace of those that have none of their own.
 
+use std::time::Duration;
+
 use live_core::{
     flv::Demuxer,
     hls::Pacer,
@@ -8,6 +10,7 @@ use live_core::{
     timeline::Timeline,
 };
 use live_origin::{clock::Clock, rtmp, rtsp};
+use proto::media::MediaKind;
 use reqwest::Response;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -15,6 +18,9 @@ use super::{
     PullError, PullProgress, hls::HlsReader, mp4_file::Mp4Reader, source::next_chunk,
     watchdog::FrameWatchdog,
 };
+
+/// How long a picture may stand in an FLV file without audio. A longer step is a jump.
+const STILL_FOR_MAX: Duration = Duration::from_hours(1);
 
 /// An open source stream.
 pub struct PullReader {
@@ -63,8 +69,11 @@ impl PullReader {
 
     /// Plays FLV in real time too, because it may be a file. Called before the first unit.
     pub(super) fn pace_flv(&mut self) {
-        if matches!(self.input, PullInput::Flv(_)) {
-            self.pacer = Some(Pacer::default());
+        let PullInput::Flv(flv) = &self.input else { return };
+        self.pacer = Some(Pacer::default());
+        // A file's frames come at once, so only its audio could tell a pause from a jump.
+        if flv.0.content_length().is_some() {
+            self.timeline.allow_pauses_of(STILL_FOR_MAX);
         }
     }
 
@@ -114,6 +123,9 @@ impl PullReader {
             let mut piece = read.inspect_err(|error| self.note_end(error))?;
             if self.pacer.is_none() || self.input.is_stored() {
                 break piece;
+            }
+            if piece.kind() == MediaKind::Audio {
+                self.timeline.allow_pauses_of(Duration::ZERO);
             }
             self.timeline.retime_unpaced(&mut piece);
             if !matches!(piece, Demuxed::Discontinuity(_)) {
