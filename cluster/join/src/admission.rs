@@ -16,6 +16,7 @@ use tokio::{sync::mpsc, task::JoinSet, time::interval};
 use crate::{
     address::is_same,
     credential::{SharedSecret, Side, is_signed, sha256},
+    pinning::pin_own_key,
     protocol::{Answer, Applicant, Credential, Request, Response, decode, encode},
     rate_limit::{Refusals, WINDOW},
 };
@@ -175,6 +176,10 @@ impl Registrar {
                 claim.address
             )));
         }
+
+        // After a restore the rows have an earlier key, by which the new node would refuse this.
+        let pinned = pin_own_key(&self.cluster, &self.log).await;
+        pinned.map_err(|error| Answer::Deferred(format!("{error:#}")))?;
 
         let key =
             needed.has(Rule::PinnedKeys).then(NodeKey::generate).transpose().map_err(unissued)?;

@@ -249,10 +249,6 @@ impl JoinService {
         if quic.address().is_none() {
             quic.bind(self.local.mesh, &identity)?;
         }
-        if self.cluster.members().len() == 1 {
-            // After a restore the rows have an earlier key, by which a new node would refuse this.
-            pinning::pin_own_key(&self.cluster, &self.log).await?;
-        }
         let (acceptor, arrivals) = Acceptor::new(Some(&identity))?;
         quic.accept_joins(acceptor);
         let registrar =
