@@ -5,7 +5,8 @@
 //! turned frame has that SEI. So the declaration reaches other nodes, FLV and RTMP with the frame,
 //! and decoders report it with the picture. MP4 gets a matrix as well, since browsers read no SEI.
 //!
-//! Codecs without NAL units have no such declaration, and count as upright.
+//! Codecs without NAL units have no such declaration. A file that is turned is then refused, and a
+//! publisher's stream has a fault.
 
 use bytes::{Bytes, BytesMut};
 
@@ -95,6 +96,12 @@ impl Orientation {
         h264::push(&mut declared, &[header, &message].concat());
         declared.extend_from_slice(picture);
         declared.freeze()
+    }
+
+    /// Whether frames of this codec would need a declaration, and cannot have one.
+    #[must_use]
+    pub fn is_lost_in(self, codec: VideoCodec) -> bool {
+        self != Self::UPRIGHT && NalCodec::of(codec).is_none()
     }
 
     /// The size of a picture once it is upright.

@@ -53,6 +53,9 @@ pub enum FlvError {
     /// The configuration record of a codec cannot be read.
     #[error("malformed codec configuration record")]
     Config,
+    /// The metadata has a rotation that the frames cannot declare.
+    #[error("the video's rotation is ignored: turn the pixels, or send H.264 or HEVC")]
+    Rotation,
 }
 
 /// Reads the tags of one publisher, in order. Times are the publisher's own: they go on where
@@ -70,6 +73,8 @@ pub struct Reader {
     /// What metadata said, for codecs whose records we do not read.
     size: (u32, u32),
     orientation: Orientation,
+    /// Whether the latest frame could not declare that.
+    is_rotation_lost: bool,
     /// What it said of G.711.
     pcm: Option<PcmFormat>,
 }
@@ -102,6 +107,7 @@ impl Reader {
                     Some(length_bytes) => h264::relength(&data, length_bytes).freeze(),
                     None => without_start_codes(codec, data),
                 };
+                self.is_rotation_lost = self.orientation.is_lost_in(codec);
                 let data = self.orientation.declare(codec, data);
                 let keyframe = keyframe || begins_keyframe(codec, &data);
                 self.frame(MediaKind::Video, timestamp, offset_us, data).map(|mut frame| {
@@ -147,10 +153,11 @@ impl Reader {
         })
     }
 
-    /// Why the publisher's audio is not passed on, if it is not.
+    /// Why the publisher's audio, or else its rotation, is not passed on, if it is not.
     #[must_use]
     pub fn left_out(&self) -> Option<FlvError> {
-        self.left_out.map(|(error, _)| error)
+        let of_audio = self.left_out.map(|(error, _)| error);
+        of_audio.or_else(|| self.is_rotation_lost.then_some(FlvError::Rotation))
     }
 
     fn drop_audio(&mut self, error: FlvError) -> Result<(), FlvError> {

@@ -313,3 +313,22 @@ fn a_rotation_in_the_metadata_is_declared_in_the_frames() {
         assert_eq!(Orientation::declared_in(VideoCodec::H264, &frame.data), expected);
     }
 }
+
+#[test]
+fn a_rotation_that_the_frames_cannot_declare_is_a_fault() {
+    let fault = Some(FlvError::Rotation);
+    for (fourcc, degrees, expected) in [
+        (b"av01", "90", fault),
+        (b"vp09", "180", fault),
+        (b"av01", "0", None),
+        (b"hvc1", "90", None),
+    ] {
+        let fields = amf::fields([("rotate", degrees.into())]);
+        let mut reader = Reader::default();
+        reader.read_script(&amf::write_all(&["onMetaData".into(), amf::Value::Map(fields)]));
+
+        let tag = [&[0x91][..], fourcc, &[0, 0, 0, 0, 0, 0, 3, 0x26, 1, 0xAF]].concat();
+        assert!(reader.read(MediaKind::Video, 0, tag.into()).unwrap().is_some());
+        assert_eq!(reader.left_out(), expected, "{fourcc:?} by {degrees}");
+    }
+}
