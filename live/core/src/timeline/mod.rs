@@ -24,6 +24,10 @@
 //! A track is unmarked, or marked until it changes its clock or has gone on for 2 s. So a mark may
 //! overtake frames that a demuxer or a transcoder holds, and one without a jump changes nothing.
 //!
+//! In a file or a playlist, one track may reach an unmarked jump seconds before the other, which
+//! then cannot follow. If both land at the same source time, the first pauses and takes the clock
+//! of the second.
+//!
 //! Invariants: stream time never goes back within a track, and tracks that jump together stay in
 //! sync. Later stages therefore take every gap for a pause.
 //!
@@ -57,6 +61,8 @@ const AUDIO_BACK_US_MAX: u64 = 200_000;
 /// Muxers, demuxers and transcoders give frames out when the next ones begin, and so hold the last
 /// ones through a whole pause. Those are at most so many microseconds of a track.
 const HELD_MEDIA_US_MAX: u64 = 2_000_000;
+/// The most by which one track of a part may be longer than the other, in microseconds.
+const OVERHANG_US_MAX: i128 = 60_000_000;
 
 /// Moves the frames of one source from source time to stream time.
 #[derive(Clone, Debug)]
@@ -93,6 +99,8 @@ struct Clock(i128);
 #[derive(Clone, Copy, Debug)]
 struct Track {
     clock: Clock,
+    /// The source time of its first frame after its latest jump.
+    first_stamp: Time,
     /// The source times of the last frame and of the one before.
     last_stamp: Time,
     previous_stamp: Time,
@@ -167,6 +175,23 @@ impl Timeline {
             && demuxed.dts().is_some()
         {
             track.came_at = reached_at;
+            self.rejoin(demuxed.kind());
+        }
+    }
+
+    /// Gives the other track the clock of one that has just made the same jump, but later. A live
+    /// source is left alone: its tracks may count anew one by one, and arrive in sync.
+    fn rejoin(&mut self, kind: MediaKind) {
+        let (track, other) = match kind {
+            MediaKind::Audio => (self.audio, &mut self.video),
+            MediaKind::Video => (self.video, &mut self.audio),
+        };
+        if let (Some(track), Some(other)) = (track, other)
+            && track.before_jump.is_some_and(|(former, _)| other.left_clock == Some(former))
+            && track.first_stamp.0.abs_diff(other.first_stamp.0) <= TOLERANCE_US
+            && (1..=OVERHANG_US_MAX).contains(&(track.clock.0 - other.clock.0))
+        {
+            other.clock = track.clock;
         }
     }
 
@@ -294,6 +319,7 @@ impl Track {
     fn new(clock: Clock, now: Instant, stamp: Time) -> Self {
         Self {
             clock,
+            first_stamp: stamp,
             last_stamp: stamp,
             previous_stamp: stamp,
             placed: clock.read(stamp),

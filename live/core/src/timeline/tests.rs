@@ -84,6 +84,25 @@ fn a_step_back_in_the_first_second_is_a_jump() {
     assert_eq!(play(&mut timeline, 97_000, 400), [760; 2]);
 }
 
+#[test]
+fn tracks_are_in_sync_after_an_unmarked_advertisement_in_which_one_is_longer() {
+    for (shorter, longer) in [(VIDEO, AUDIO), (AUDIO, VIDEO)] {
+        let mut timeline = begun();
+        play(&mut timeline, 0, 2_000);
+        for ms in (0..3_000).step_by(40) {
+            place(&mut timeline, shorter, 104_000 + ms);
+            place(&mut timeline, longer, 2_000 + ms);
+        }
+        for stamp in (104_000..107_000).step_by(40) {
+            place(&mut timeline, longer, stamp);
+        }
+
+        let [video, audio] = play(&mut timeline, 107_000, 1_000);
+        assert_eq!(video, audio, "the {longer:?} is longer");
+        assert!((10_900..11_100).contains(&video), "{video}");
+    }
+}
+
 proptest! {
     #[test]
     fn tracks_are_in_sync_after_a_marked_step_of_any_size_however_they_ended(

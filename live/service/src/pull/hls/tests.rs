@@ -191,6 +191,18 @@ async fn renditions_are_in_sync_after_an_advertisement_whose_audio_is_longer() {
 }
 
 #[tokio::test]
+async fn renditions_get_in_sync_again_after_such_an_advertisement_without_tags() {
+    let played = play_both(
+        &["v50", "v0", "v52", "v53", "v54", "v55", "v56", "v57", END],
+        &["a50", "a0", "a1", "a2", "a3", "a52", "a53", "a54", "a55", "a56", "a57", END],
+    )
+    .await;
+
+    assert_eq!(played.frames.len(), 38);
+    assert_eq!(played.start_ms("v57"), played.start_ms("a57"), "{:?}", played.frames);
+}
+
+#[tokio::test]
 async fn a_discontinuity_waits_for_live_audio_that_lists_its_own_later() {
     let video = playlist(&["v0", DISCONTINUITY, "v50", "v51", END]);
     let audio = ["a0", "a1", "a2", DISCONTINUITY, "a50", "a51", END];
