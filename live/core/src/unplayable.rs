@@ -6,6 +6,7 @@ use crate::{
     aac::AudioSpecificConfig,
     gop_cache::GopChunk,
     media::{AudioCodec, AudioConfig, Unit, VideoCodec},
+    mp4::Tracks,
     orientation::Orientation,
 };
 
@@ -36,6 +37,34 @@ pub enum Unplayable {
     /// Main, scalable sample rate, or long term prediction.
     #[error("gives browsers and phones no audio: they lack this profile of AAC; publish AAC-LC")]
     AacProfile,
+}
+
+/// A change of the tracks in HLS. Browsers cannot add or drop a track of what they play.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum TrackChange {
+    /// Nothing could stand in for the video.
+    #[error("the video has paused")]
+    VideoLeft,
+    /// No silence could stand in for the audio.
+    #[error("the audio has paused")]
+    AudioLeft,
+    /// Earlier segments lack a track.
+    #[error("a track has begun after the other")]
+    Joined,
+}
+
+impl TrackChange {
+    /// `None`: both have the same kinds of tracks.
+    pub(crate) const fn between(before: &Tracks, after: &Tracks) -> Option<Self> {
+        let video = (before.video.is_some(), after.video.is_some());
+        let audio = (before.audio.is_some(), after.audio.is_some());
+        match (video, audio) {
+            ((true, false), _) => Some(Self::VideoLeft),
+            (_, (true, false)) => Some(Self::AudioLeft),
+            ((false, true), _) | (_, (false, true)) => Some(Self::Joined),
+            _ => None,
+        }
+    }
 }
 
 impl Players {

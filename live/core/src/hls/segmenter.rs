@@ -56,6 +56,7 @@ use crate::{
     orientation::Orientation,
     parameter_sets::changed_config,
     silence::PauseFiller,
+    unplayable::TrackChange,
 };
 
 /// Segments are numbered from the seconds since this moment (2026), in milliseconds since 1970: a
@@ -69,6 +70,8 @@ const PART_CUT_US: u64 = PART_US - 2_000;
 const OVERRUN_CUT_US: u64 = 450_000;
 /// The most a playlist says a segment lasts beyond its target.
 const OVERRUN_US_MAX: u64 = 499_000;
+/// A change of the tracks is told of for this much of the stream, in microseconds.
+const CHANGE_TOLD_US: u64 = 30_000_000;
 
 /// The segments and parts of one stream, from which its playlists are rendered.
 #[derive(Debug)]
@@ -102,6 +105,8 @@ pub struct Segmenter {
     pub(super) first_wall_ms: Option<u64>,
     /// The highest bitrate of any segment so far.
     pub(super) peak_bps: u64,
+    /// The latest change of the tracks, and where the segments before it end.
+    track_change: Option<(TrackChange, Time)>,
     ended: bool,
 }
 
@@ -157,6 +162,7 @@ impl Segmenter {
             anchor: None,
             first_wall_ms: None,
             peak_bps: 0,
+            track_change: None,
             ended: false,
         }
     }
@@ -208,6 +214,13 @@ impl Segmenter {
     #[must_use]
     pub const fn fault(&self) -> Option<Mp4Error> {
         self.muxer.fault
+    }
+
+    /// The change of the tracks in the last 30 s, if there was one.
+    #[must_use]
+    pub fn track_change(&self) -> Option<TrackChange> {
+        let (change, at) = self.track_change?;
+        (self.part_begins.since(at) < CHANGE_TOLD_US).then_some(change)
     }
 
     /// The frames that were left out since the last call, by cause.
@@ -285,6 +298,10 @@ impl Segmenter {
         }
         self.close_segment(None);
         self.discontinuity = !self.segments.is_empty();
+        let before = self.segments.back().map(|segment| &segment.init.tracks);
+        if let Some(change) = before.and_then(|before| TrackChange::between(before, &tracks)) {
+            self.track_change = Some((change, self.part_begins));
+        }
         (self.anchor, self.rate) = (None, FrameRate::default());
         if tracks.audio.is_none() {
             // Video-only streams may have sparse frames: parts are offered once the rate is known.

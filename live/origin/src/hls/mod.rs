@@ -21,7 +21,12 @@ use std::{
 
 use axum::http::{Request, Response};
 use bytes::Bytes;
-use live_core::{hls::Settings, media::AudioCodec, unplayable::Players};
+use live_core::{
+    hls::Settings,
+    media::AudioCodec,
+    mp4::Mp4Error,
+    unplayable::{Players, TrackChange},
+};
 use metrics::Counter;
 use parking_lot::{Mutex, MutexGuard};
 use platform_http_core::files::{FileAnswer, Files};
@@ -199,7 +204,7 @@ impl Hls {
         mut viewer: crate::registry::Viewer,
     ) {
         let config @ Config { idle, unwatched, settings, .. } = self.shared.config;
-        let mut fault = None;
+        let mut fault = (None, None);
         let mut drops = DropReport::new(self.shared.registry.clone(), name.clone(), Output::Hls);
         let began_here = !viewer.is_copy();
         while let Some(chunk) = viewer.next().await {
@@ -209,6 +214,9 @@ impl Hls {
             let has_moved = (began_here && viewer.is_copy()) || making.tenure.is_over();
             let has_players = is_watched && making.was_requested();
             if has_moved || !(has_players || config.keeps_unwatched(chunk.has_opus())) {
+                if fault.1.is_some() {
+                    self.shared.registry.set_fault(&name, FaultStage::Hls, None);
+                }
                 self.forget(&name, &making);
                 return;
             }
@@ -225,10 +233,10 @@ impl Hls {
                 chunk.has_opus() && source().is_none_or(|it| it == PublisherSource::EGRESS);
             let found = making.push(&viewer.units(&chunk), viewer.behind(), window, is_from_call);
             drops.add([viewer.take_dropped(), making.take_dropped()]);
-            if found != fault {
-                fault = found;
-                let text = fault.map(|fault| format!("HLS cannot carry the stream: {fault}"));
-                self.shared.registry.set_fault(&name, FaultStage::Hls, text);
+            let change = making.track_change().filter(|_| has_players);
+            if (found, change) != fault {
+                fault = (found, change);
+                self.shared.registry.set_fault(&name, FaultStage::Hls, fault_text(found, change));
             }
         }
         drop(viewer);
@@ -249,6 +257,13 @@ impl Hls {
     fn streams_locked(&self) -> MutexGuard<'_, HashMap<StreamName, Arc<StreamSegmenter>>> {
         self.shared.streams.lock()
     }
+}
+
+/// The fault of a stream that cannot be segmented, or else of one whose tracks have changed.
+fn fault_text(error: Option<Mp4Error>, change: Option<TrackChange>) -> Option<String> {
+    let of_change = |change| format!("HLS players such as hls.js must be reloaded: {change}");
+    let of_error = error.map(|error| format!("HLS cannot carry the stream: {error}"));
+    of_error.or_else(|| change.map(of_change))
 }
 
 /// Starts segmenting every stream soon after it begins. It ends at its first look after the last

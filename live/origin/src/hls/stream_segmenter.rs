@@ -11,6 +11,7 @@ use live_core::{
     hls::{File, Follower, LiveEdge, Segmenter, Settings, Variant},
     media::Unit,
     mp4::Mp4Error,
+    unplayable::TrackChange,
 };
 use parking_lot::{Mutex, RwLock};
 use proto::time::Instant;
@@ -116,6 +117,11 @@ impl StreamSegmenter {
     /// Why the stream cannot be segmented, if it cannot.
     pub(super) fn fault(&self) -> Option<Mp4Error> {
         self.segmenter.read().fault()
+    }
+
+    /// The change of its tracks in the last 30 s, if there was one.
+    pub(super) fn track_change(&self) -> Option<TrackChange> {
+        self.segmenter.read().track_change()
     }
 
     /// What was left out since the last call.

@@ -10,6 +10,7 @@ use crate::{
     media::{Time, Unit},
     mp4::tests::{self, audio_config, video_config},
     rtp::opus_config,
+    unplayable::TrackChange,
 };
 
 /// The headers of the NAL units of an IDR picture, and of any other.
@@ -129,6 +130,18 @@ fn neither_the_picture_of_a_call_nor_one_that_is_no_intra_picture_is_repeated() 
         let segmenter = segment(without(units, MediaKind::Video, 5_000..14_000));
         assert!(video_leaves_at(&segmenter).is_some());
     }
+}
+
+#[test]
+fn a_track_that_leaves_or_begins_late_is_told_of_for_half_a_minute() {
+    let change = |keyframe, seconds, kind, pause_ms| {
+        segment(without(stream_of(keyframe, seconds, 50), kind, pause_ms)).track_change()
+    };
+    let (video, audio) = (MediaKind::Video, MediaKind::Audio);
+    assert_eq!(change(IDR, 20, video, 5_000..20_000), None, "a key frame stands in");
+    assert_eq!(change(NOT_IDR, 20, video, 5_000..20_000), Some(TrackChange::VideoLeft));
+    assert_eq!(change(IDR, 30, audio, 0..15_000), Some(TrackChange::Joined));
+    assert_eq!(change(NOT_IDR, 50, video, 5_000..50_000), None);
 }
 
 #[test]
