@@ -15,7 +15,10 @@ use sfu_shard::api::{ShardCommand, ShardConfig, ShardEvent, Timeouts};
 use tokio::sync::{mpsc, oneshot};
 
 use super::{FIRST, Whep};
-use crate::live_to_rtp::Transcoders;
+use crate::{
+    live_to_rtp::Transcoders,
+    testing::{until, within},
+};
 
 /// Parameter sets of 640x360, baseline.
 const RECORD: &[u8] = &[
@@ -121,6 +124,34 @@ async fn a_viewer_is_answered_when_it_is_known_that_the_stream_can_be_sent() {
     let aac = AudioConfig { codec: AudioCodec::Aac, record, rate_hz: 48_000, channels: 2 };
     let aac = vec![Unit::Audio(Arc::new(aac))];
     assert_eq!(world.watch("aac", aac).await, Err(ErrorCode::UnsupportedRequest));
+}
+
+#[tokio::test]
+async fn a_viewer_is_disconnected_when_a_track_begins_that_it_has_asked_for() {
+    let world = World::new();
+    let publisher = world.registry.publish_as(&"show".into()).unwrap();
+    for unit in [video(VideoCodec::H264), frame(0, 0), frame(40, 40), frame(80, 80)] {
+        assert!(publisher.push(unit));
+    }
+    let connect = async |sdp: &str| {
+        let viewer = world.whep.watch(world.registry.watch_as(&"show".into()).unwrap(), "");
+        let viewer = viewer.unwrap();
+        // The second offer ends the wait for the first's answer, once the peer is open.
+        let (reply, first) = oneshot::channel();
+        for reply in [reply, oneshot::channel().0] {
+            viewer.send(ViewerMessage::Offer { sdp: sdp.to_owned(), reply }).await.unwrap();
+        }
+        assert!(within("the peer", first).await.is_err());
+        viewer
+    };
+    let of_both = connect("m=video 9\r\nm=audio 9\r\n").await;
+    let of_video = connect("m=video 9\r\n").await;
+
+    publisher.push(Unit::Audio(live_core::rtp::opus_config().into()));
+    let (kind, dts, data) = (MediaKind::Audio, Time::from_ms(100), Bytes::from_static(&[0xF8]));
+    publisher.push(Unit::Frame(Frame { kind, dts, pts: dts, keyframe: true, data }));
+    until("the session ends", || of_both.is_closed()).await;
+    assert!(!of_video.is_closed());
 }
 
 #[tokio::test]

@@ -38,6 +38,8 @@ pub(super) struct Viewer {
     /// The number of the latest offer; 0: there was none.
     request: u32,
     waiting: Option<Reply<String>>,
+    /// Whether it has asked for video, and for audio, that the stream lacked then.
+    lacks: (bool, bool),
 }
 
 /// Whether an event concerns a viewer.
@@ -60,7 +62,7 @@ impl Viewer {
         state: watch::Receiver<State>,
     ) -> Self {
         let shard = shared.shard_of(peer.0);
-        Self { shared, peer, shard, feed, state, request: 0, waiting: None }
+        Self { shared, peer, shard, feed, state, request: 0, waiting: None, lacks: (false, false) }
     }
 
     /// Serves it until its client, its connection or the stream ends, or it loses its seat.
@@ -100,7 +102,7 @@ impl Viewer {
                     let is_live = !matches!(*self.state.borrow(), State::Ended | State::Unsupported(_));
                     may_change = changed.is_ok() && is_live;
                     // A viewer without an answer yet gets the reason when it sends its offer.
-                    if !may_change && self.request > 0 {
+                    if (!may_change || self.misses_a_track()) && self.request > 0 {
                         break;
                     }
                 }
@@ -115,9 +117,16 @@ impl Viewer {
         tracing::debug!(peer = %self.peer, stream = %self.feed.stream, "WHEP viewer left");
     }
 
+    /// Whether the stream has gained a track that it has asked for. WHEP lets no server make an
+    /// offer, so only the end of its session tells the player to connect again.
+    fn misses_a_track(&self) -> bool {
+        let State::Live { video, audio } = *self.state.borrow() else { return false };
+        (video && self.lacks.0) || (audio && self.lacks.1)
+    }
+
     async fn on_offer(&mut self, sdp: String, reply: Reply<String>) {
         if self.request == 0
-            && let Err(refusal) = self.open().await
+            && let Err(refusal) = self.open(&sdp).await
         {
             let _ = reply.send(Err(refusal));
             return;
@@ -134,7 +143,7 @@ impl Viewer {
     }
 
     /// Opens the peer, and has it receive what the stream has.
-    async fn open(&mut self) -> Result<(), NodeError> {
+    async fn open(&mut self, offer: &str) -> Result<(), NodeError> {
         let known = self.state.wait_for(|state| !matches!(state, State::Starting));
         let state = match timeout(KNOWN_WITHIN, known).await {
             Ok(Ok(state)) => state.clone(),
@@ -149,6 +158,9 @@ impl Viewer {
             }
             State::Ended => return Err(refusal_of(registry::StreamError::Ended)),
         };
+        let asks_for = |section: &str| offer.lines().any(|line| line.starts_with(section));
+        self.lacks = (!has_video && asks_for("m=video "), !audio && asks_for("m=audio "));
+
         let (peer, home) = (self.peer, self.feed.home);
         let config = PeerConfig { mode: PeerMode::Single, codecs: CODECS.to_vec(), data: false };
         self.shared.send_command(self.shard, ShardCommand::Open { peer, config });
