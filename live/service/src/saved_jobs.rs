@@ -44,15 +44,16 @@ impl<T: Serialize + 'static> SavedJobs<T> {
     }
 
     /// Refuses a new job if there are `per_node`, the value of `key`, for each node that could run
-    /// them.
+    /// them. `reserved` places are kept for tasks.
     pub(crate) fn check_capacity(
         &self,
         name: &str,
         key: &str,
         per_node: usize,
+        reserved: usize,
     ) -> Result<(), Error> {
         let limit = per_node * self.queue.log().reachable().len();
-        if self.queue.count() < limit || self.queue.job(name).is_some() {
+        if self.queue.count() + reserved < limit || self.queue.job(name).is_some() {
             return Ok(());
         }
         let message = format!("{key} is reached: {per_node} for each node, {limit} in all");

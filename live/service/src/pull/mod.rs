@@ -155,7 +155,8 @@ impl Pulls {
         stream: &str,
         source: &PullUrl,
     ) -> Result<StartResult, Error> {
-        self.jobs.check_capacity(stream, "live.pulls_max", self.per_node_max)?;
+        let reserved = timed::waiting(&self.jobs.queue.log());
+        self.jobs.check_capacity(stream, "live.pulls_max", self.per_node_max, reserved)?;
         let sealed = self.worker.keys.seal(api_key, stream, &source.url).ok_or(Error::Internal)?;
         let policy =
             JobPolicy { prefer: Some(self.jobs.queue.log().node()), ..JobPolicy::default() };

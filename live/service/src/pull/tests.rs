@@ -1,6 +1,6 @@
 //! Tests of stream pulls.
 
-use std::{fs, net::SocketAddr, path::Path};
+use std::{collections::BTreeMap, fs, net::SocketAddr, path::Path};
 
 use live_core::{
     mp4::Mp4Demuxers,
@@ -9,12 +9,15 @@ use live_core::{
 use live_origin::{Hls, StreamRegistry, hls, http, registry, rtmp};
 use platform_http::Provenance;
 use platform_log::{LogClient, jobs::Worker as _};
-use proto::level::Level;
+use proto::{level::Level, time::LogTime};
 use rooms_signal::streams::PullState;
 use tokio::net::TcpListener;
 
-use super::{Pulls, SealingKeys, StartResult};
-use crate::testing::{memory_log, new_registry, send, until, within};
+use super::{Pulls, SealingKeys, StartResult, timed::TimedPulls};
+use crate::{
+    testing::{memory_log, new_registry, send, until, within},
+    timed::TimedTask,
+};
 
 /// Another server, with RTMP and HTTP of its own.
 struct Server {
@@ -75,6 +78,36 @@ async fn a_pull_beyond_the_limit_is_refused_with_the_name_of_its_key() {
 
     let refusal = pulls.begin(&Provenance::of_key("shop"), "shop", "d", &source).await.unwrap_err();
     assert!(refusal.to_string().contains("live.pulls_max"), "{refusal}");
+}
+
+#[tokio::test]
+async fn a_task_that_waits_keeps_its_place_from_later_pulls() {
+    let (server, data) = (Server::new().await, tempfile::tempdir().unwrap());
+    let (_memory, log) = memory_log();
+    let (pulls, _) = open(&log, data.path(), "secret", true);
+    let tasks = TimedPulls { log: log.clone(), pulls: pulls.clone() };
+    let work = tasks.pull_of("shop", &"later".into(), &server.url("show")).await.unwrap();
+    let time = LogTime(log.now().0 + 3_600_000)..LogTime(log.now().0 + 7_200_000);
+    let labels = BTreeMap::new();
+    let task = TimedTask { id: 1, stream: "later".into(), time, is_deleted: false, labels, work };
+    let provenance = Provenance::of_key("shop");
+    tasks.put(&provenance, task).await.unwrap();
+
+    let source = server.url("show").parse().unwrap();
+    for (stream, has_place) in [("a", true), ("b", true), ("c", false)] {
+        let begun = pulls.begin(&provenance, "shop", stream, &source).await;
+        assert_eq!(begun.is_ok(), has_place, "{stream}");
+    }
+}
+
+#[tokio::test]
+async fn a_pull_that_finds_no_place_says_so() {
+    let (server, data) = (Server::new().await, tempfile::tempdir().unwrap());
+    let (pulls, _) = open(&memory_log().1, data.path(), "secret", true);
+    let _of_ingresses = pulls.worker.slots.try_acquire_many(3).unwrap();
+
+    begin(&pulls, &server.url("show")).await;
+    fails(&pulls, "live.pulls_max").await;
 }
 
 #[tokio::test]

@@ -181,10 +181,16 @@ impl TimedPulls {
         if is_known {
             return Ok(());
         }
-        let waiting = others.iter().filter(|other| !other.runs_at(now)).count();
-        let count = self.pulls.jobs.queue.count() + waiting;
+        let count = self.pulls.jobs.queue.count() + waiting(&self.log);
         timed::check_capacity(&self.log, count, "live.pulls_max", self.pulls.per_node_max)
     }
+}
+
+/// The number of tasks that have no pull now, and will need a place for one.
+pub(super) fn waiting(log: &LogClient) -> usize {
+    let now = log.now();
+    let tasks = timed::unfinished::<TimedPullJob>(log);
+    tasks.iter().filter(|task| !task.is_over(now) && !task.runs_at(now)).count()
 }
 
 /// Starts running the tasks of the cluster.

@@ -30,6 +30,7 @@ const FAULT_BYTES_MAX: usize = 1_024;
 /// A pull waits this long for its stream's name before it fails, and asks this often.
 const HANDED_OVER_WITHIN: Duration = Duration::from_secs(1);
 const NAME_EVERY: Duration = Duration::from_millis(100);
+const NO_PLACE: &str = "the pull waits for a place: live.pulls_max is reached";
 
 /// A pull. It is named as its stream, and its spec is the source's URL.
 pub(super) struct PullJob;
@@ -91,6 +92,10 @@ impl PullWorker {
             (Some(health), _) => health.fault.map_or(PullState::Live, failed),
             (None, Some(spec)) if source.is_none() && epoch.is_none() => {
                 PullState::Failed { reason: locked(&spec) }
+            }
+            // The URLs of ingresses take places too, and nothing reserves one against them.
+            (None, _) if epoch.is_none() && self.slots.available_permits() == 0 => {
+                PullState::Failed { reason: NO_PLACE.to_owned() }
             }
             (None, _) => PullState::Connecting,
         };

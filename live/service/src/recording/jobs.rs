@@ -155,7 +155,8 @@ impl RecordingJobs {
         if !self.streams().iter().any(|recorded| recorded.as_str() == stream) {
             self.log.permit(stream, Demand::Storage)?;
         }
-        self.jobs.check_capacity(stream, "live.recorded_max", self.per_node_max)?;
+        let reserved = timed::count(&self.log);
+        self.jobs.check_capacity(stream, "live.recorded_max", self.per_node_max, reserved)?;
         let policy = JobPolicy::default();
         let command = match spec {
             Some(spec) => jobs::put::<RecordingJob>(stream, &spec, policy),

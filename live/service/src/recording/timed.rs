@@ -138,6 +138,12 @@ impl TimedRecordings {
     }
 }
 
+/// The number of tasks that are not over. Each has a place among the cluster's recordings.
+pub(super) fn count(log: &LogClient) -> usize {
+    let now = log.now();
+    timed::unfinished::<TimedRecordingJob>(log).iter().filter(|task| !task.is_over(now)).count()
+}
+
 /// The streams whose time it is, each with its settings.
 pub(super) fn running(
     log: &LogClient,
