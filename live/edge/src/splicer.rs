@@ -3,7 +3,13 @@
 //! Each upstream has a timeline of its own, and begins with its newest key frame. If that is one of
 //! the two that viewers got last, it tells the offset between the timelines, and the frames that
 //! they already have are dropped. Any other key frame follows directly on their latest frame,
-//! because players stall at a gap.
+//! because players stall at a gap. But an upstream that begins with a still older key frame is
+//! waking from a freeze, and its frames are dropped until it has caught up.
+
+use std::{
+    collections::VecDeque,
+    hash::{DefaultHasher, Hasher as _},
+};
 
 use bytes::Bytes;
 use live_core::{
@@ -14,6 +20,8 @@ use proto::media::MediaKind;
 
 /// The length of the frame before a cut, in microseconds: a 25th of a second.
 const FRAME_US: u64 = 40_000;
+/// Key frames that are recognised later: those of half an hour, if one comes every two seconds.
+const DIGESTS_MAX: usize = 1_024;
 
 /// Puts the frames of successive upstreams on one timeline.
 #[derive(Debug, Default)]
@@ -24,11 +32,30 @@ pub struct Splicer {
     key_frames: [Option<(Bytes, Time)>; 2],
     /// The latest key frame was like one of the two before it, as those of a still picture are.
     is_still: bool,
+    /// Of the key frames that were passed on, the latest first.
+    digests: VecDeque<u64>,
+    /// The latest key frame was like some earlier one, as those of a file in a loop are.
+    is_looping: bool,
+    upstream: Lag,
     /// Our time for the last picture to be shown, which with B-frames is not the latest one.
     shown_until: Time,
     video: Track,
     audio: Track,
     opus: Track,
+}
+
+/// Whether an upstream is far behind the viewers.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Lag {
+    /// It is not, or is not waited for.
+    #[default]
+    Ignored,
+    /// It has sent no frame yet.
+    Unknown,
+    /// Its latest key frame is an old one.
+    Behind,
+    /// So it was, but its time is up: audio goes on, and video at the next key frame.
+    Overdue,
 }
 
 #[derive(Debug, Default)]
@@ -43,9 +70,19 @@ impl Splicer {
     /// What follows comes from a new connection.
     pub fn reconnect(&mut self) {
         self.anchor = None;
+        self.upstream = if self.is_looping { Lag::Ignored } else { Lag::Unknown };
         for track in [&mut self.video, &mut self.audio, &mut self.opus] {
             track.is_repeating = track.latest.is_some();
         }
+    }
+
+    /// The upstream has had its time to catch up. If its key frames still look old, the stream
+    /// itself repeats them.
+    pub const fn stop_waiting(&mut self) {
+        self.upstream = match self.upstream {
+            Lag::Behind | Lag::Overdue => Lag::Overdue,
+            Lag::Ignored | Lag::Unknown => Lag::Ignored,
+        };
     }
 
     /// Moves frames to our timeline, and removes those that were passed on before.
@@ -59,6 +96,9 @@ impl Splicer {
     }
 
     fn admit(&mut self, frame: &mut Frame) -> bool {
+        if self.is_stale(frame) {
+            return false;
+        }
         let anchor = self.anchor.unwrap_or_else(|| (frame.dts, self.time_of_first(frame)));
         self.anchor = Some(anchor);
         if frame.kind == MediaKind::Audio {
@@ -73,8 +113,31 @@ impl Splicer {
             self.is_still = self.key_frames.iter().flatten().any(|(data, _)| *data == frame.data);
             let [latest, _] = std::mem::take(&mut self.key_frames);
             self.key_frames = [Some((frame.data.clone(), frame.dts)), latest];
+
+            let digest = digest(frame);
+            self.is_looping = self.digests.contains(&digest);
+            self.digests.truncate(DIGESTS_MAX - 1);
+            self.digests.push_front(digest);
         }
         true
+    }
+
+    /// Whether a frame of a new upstream is from before the last two key frames.
+    fn is_stale(&mut self, frame: &Frame) -> bool {
+        let is_video = frame.kind == MediaKind::Video;
+        let is_key = is_video && frame.keyframe;
+        self.upstream = match self.upstream {
+            Lag::Unknown | Lag::Behind if is_key && self.is_old(frame) => Lag::Behind,
+            lag @ (Lag::Behind | Lag::Overdue) if !is_key => lag,
+            Lag::Ignored | Lag::Unknown | Lag::Behind | Lag::Overdue => Lag::Ignored,
+        };
+        self.upstream == Lag::Behind || (self.upstream == Lag::Overdue && is_video)
+    }
+
+    fn is_old(&self, key_frame: &Frame) -> bool {
+        let digest = digest(key_frame);
+        let age = self.digests.iter().position(|known| *known == digest);
+        age.is_some_and(|age| age >= self.key_frames.len())
     }
 
     fn time_of_first(&self, frame: &Frame) -> Time {
@@ -95,6 +158,12 @@ impl Splicer {
         tracks.iter().any(|track| track.is_repeating)
             && tracks.iter().all(|track| track.is_repeating || track.latest.is_none())
     }
+}
+
+fn digest(frame: &Frame) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    hasher.write(&frame.data);
+    hasher.finish()
 }
 
 impl Track {
@@ -166,6 +235,27 @@ mod tests {
         let mut splicer = interrupted_after("K1@0 p1@40 K2@80");
 
         assert_eq!(splice(&mut splicer, "K1@500 p1@540 K2@580 p2@620"), "p2@120");
+    }
+
+    #[test]
+    fn an_upstream_that_wakes_from_a_freeze_repeats_nothing() {
+        let mut splicer = interrupted_after("K1@0 K2@40 K3@80 K4@120 p4@160");
+        assert_eq!(splice(&mut splicer, "K1@500 a1@500 cue p1@520 K2@540"), "");
+        assert_eq!(splice(&mut splicer, "K4@580 p4@620 p5@660"), "p5@200");
+
+        splicer.reconnect();
+        assert_eq!(splice(&mut splicer, "K1@0 p1@40 K9@80"), "K9@240");
+    }
+
+    #[test]
+    fn a_stream_that_repeats_itself_is_waited_for_only_once() {
+        let mut splicer = interrupted_after("K1@0 K2@40 K3@80 K4@120");
+        assert_eq!(splice(&mut splicer, "K1@160"), "");
+        splicer.stop_waiting();
+        assert_eq!(splice(&mut splicer, "p1@180 a1@180 K2@200"), "a1@160 K2@180");
+
+        splicer.reconnect();
+        assert_eq!(splice(&mut splicer, "K3@0"), "K3@220");
     }
 
     #[test]

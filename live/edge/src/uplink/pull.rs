@@ -20,6 +20,8 @@ use crate::{
 
 /// A copy without viewers is kept this long, because viewers reload pages.
 const IDLE_MAX: Duration = Duration::from_secs(30);
+/// An upstream that was frozen has the stream's newest frames after this long.
+const CATCHES_UP_WITHIN: Duration = Duration::from_secs(3);
 
 /// Pulls what viewers ask for. The registry limits how many streams those are.
 pub(super) async fn pull_all(state: Arc<UplinkState>, mut wanted: mpsc::Receiver<RemotePull>) {
@@ -74,9 +76,13 @@ impl Pull {
         let mut socket = Box::pin(route.upstream.connect(&path, route.tier)).await?;
         drop(permit);
         self.splicer.reconnect();
+        let connected_at = Instant::now();
 
         while let StreamMessage::Units(mut fresh) = receive(&mut socket, SILENCE_MAX).await? {
             self.failing_since = None;
+            if connected_at.elapsed() >= CATCHES_UP_WITHIN {
+                self.splicer.stop_waiting();
+            }
             self.splicer.splice(&mut fresh);
             if !fresh.units.into_iter().all(|unit| self.publisher.push(unit)) {
                 break;
