@@ -122,7 +122,8 @@ impl Interruptions {
         if !pieces.is_empty() {
             blobs.require_room(record.asset.bytes)?;
         }
-        let source = media_steps::probe(workspace, path, "source").await?;
+        let mut source = media_steps::probe(workspace, path, "source").await?;
+        source.is_recording = true;
         let inputs = &BTreeMap::new();
         let work = StepWork { workspace, source: &source, pieces, inputs, export: None };
         let outcome = media_steps::run(&Step::Prepare, &work).await?;

@@ -33,6 +33,8 @@ pub struct Source {
     pub name: String,
     /// What it holds.
     pub info: MediaInfo,
+    /// For `prepare`: it was recorded from a stream, so its SEI has cues for viewers.
+    pub is_recording: bool,
     pub(crate) traits: Traits,
     /// The file that has its audio, which `info` lists as [`DUB_STREAM`].
     pub(crate) dub: Option<Box<Self>>,
@@ -44,7 +46,14 @@ impl Source {
     /// An input that is known without a probe, such as a live stream.
     #[must_use]
     pub fn new(name: String, info: MediaInfo) -> Self {
-        Self { name, info, traits: Traits::default(), dub: None, original: None }
+        Self {
+            name,
+            info,
+            is_recording: false,
+            traits: Traits::default(),
+            dub: None,
+            original: None,
+        }
     }
 
     /// What the admitted file holds, as its owner is told.
@@ -73,7 +82,7 @@ impl Source {
             ..self.traits
         };
         let info = MediaInfo { audio: vec![stream], ..self.info.clone() };
-        Ok(Self { name: self.name.clone(), info, traits, dub: Some(Box::new(dub)), original: None })
+        Ok(Self { traits, dub: Some(Box::new(dub)), ..Self::new(self.name.clone(), info) })
     }
 
     /// The arguments of `ffmpeg` or `ffprobe` that open it within bounds, ending with `-i NAME`.

@@ -114,8 +114,9 @@ async fn convert(
         return Err(error.into());
     }
 
-    // Only a recording has several parts. An upload's user data may say where it was made.
-    if let (Track::Encode(plan), [_, _, ..]) = (target.video, &*parts) {
+    if let Track::Encode(plan) = target.video
+        && carries_cues(&target, &parts)
+    {
         match user_data::carry(&parts, &main, plan.rate, work).await {
             Ok(cued) => return Ok(cued.unwrap_or(main)),
             // The recording matters more than its cues do.
@@ -125,13 +126,26 @@ async fn convert(
     Ok(main)
 }
 
+/// Whether cues must be carried into an encoded video. Only a recording has several parts. An
+/// upload's user data may say where it was made.
+fn carries_cues(target: &Target, parts: &[Part<'_>]) -> bool {
+    let may_have_cues = match parts {
+        [part] => part.source.is_recording && user_data::has_sei(part.source),
+        _ => true,
+    };
+    may_have_cues && matches!(target.video, Track::Encode(_))
+}
+
 async fn write_main(
     mut target: Target,
     parts: &[Part<'_>],
     further_audio: &[FurtherAudio],
     work: &StepWork<'_>,
 ) -> Result<Source, Fault> {
-    let assembly = if let [part] = parts {
+    // Cues find their frames by number, which needs the constant rate of joined parts.
+    let assembly = if let [part] = parts
+        && !carries_cues(&target, parts)
+    {
         if let Track::Encode(plan) = &mut target.video {
             plan.is_constant =
                 part.source.video().is_some_and(|video| video.frame_rate > FRAME_RATE_MAX);

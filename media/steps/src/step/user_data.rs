@@ -33,6 +33,11 @@ use crate::{
 const VIDEO_FILE: &str = "cued-video";
 const RESULT_FILE: &str = "cued";
 
+/// Whether its video is of a codec that has SEI.
+pub(super) fn has_sei(source: &Source) -> bool {
+    source.video().is_some_and(|video| ["h264", "hevc"].contains(&&*video.codec))
+}
+
 /// A copy of `joined`, which has `parts` in H.264 at `rate`, in which each of their cues stands
 /// once, at the frame nearest in time. `None`: they have no cues.
 pub(super) async fn carry(
@@ -62,7 +67,7 @@ async fn write_copy(
     let mut first_frame = 0;
     for Part { source, seconds, .. } in parts {
         let frames = rate.frames(*seconds);
-        if source.video().is_some_and(|video| ["h264", "hevc"].contains(&&*video.codec)) {
+        if has_sei(source) {
             pieces.push(Piece { path: workspace.path(&source.name), first_frame, frames });
         }
         first_frame += frames;
