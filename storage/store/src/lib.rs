@@ -61,7 +61,7 @@ pub use self::{
     failures::{Failure, Operation},
     folder::{FolderError, copy_path, is_part_of_backups, own_folder, stems_in},
     local_copy::CachedCopy,
-    own_volumes::refuse_unmounted,
+    own_volumes::{AT_RESERVE, refuse_unmounted},
     peers::FilesRequest,
     space::Reservation,
     stamps::{TakenOver, find_stamp},

@@ -4,7 +4,8 @@
 use std::{collections::BTreeSet, io, time::Duration};
 
 use platform_log::LogClient;
-use state_storage::objects::Collection;
+use proto::level::Rule;
+use state_storage::objects::{self, Collection};
 use tokio::time::sleep_until;
 
 use crate::{
@@ -12,6 +13,8 @@ use crate::{
     peers::StoreRequest,
 };
 
+/// Ends the reason of a node that is unready for lack of room alone. Such a node still serves.
+pub const AT_RESERVE: &str = "is at its reserve, and other nodes have room";
 /// How often the disks are tried.
 const PROBE_EVERY: Duration = Duration::from_secs(5);
 
@@ -72,17 +75,33 @@ impl Store {
     }
 
     async fn reason_of_full_disk(&self) -> Option<String> {
+        let log = &self.0.node.log;
+        // An earlier program would wait for this node, and so would a rollout that replaces it.
+        if !log.level().has(Rule::FullNodeUnready) {
+            return None;
+        }
+
         let mut full = BTreeSet::new();
         for volume in self.volumes() {
             if volume.space.room().await == Some(0) {
                 full.insert(volume.collection);
             }
         }
+        if full.is_empty() {
+            return None;
+        }
+
+        // A cluster that only carries calls needs no room for assets.
+        let read = log.read(|rows| -> BTreeSet<Collection> {
+            Collection::ALL.into_iter().filter(|it| objects::is_used(rows, *it)).collect()
+        });
+        let used = read.await.ok()?;
+        let full = &full & &used;
         let folder = self.volume(*full.first()?).root().display().to_string();
 
         let peers = self.reports_of_peers().await;
-        can_peers_take_over(&full, &peers, self.0.node.log.members().len())
-            .then(|| format!("the disk of {folder} is at its reserve, and other nodes have room"))
+        can_peers_take_over(&full, &used, &peers, log.members().len())
+            .then(|| format!("the disk of {folder} {AT_RESERVE}"))
     }
 
     async fn reports_of_peers(&self) -> Vec<NodeReport> {
@@ -92,13 +111,17 @@ impl Store {
     }
 }
 
-/// Whether at least half of the `members` take all that a node with these `full` collections takes,
-/// and more. So full disks never take most of a cluster out of service.
-fn can_peers_take_over(full: &BTreeSet<Collection>, peers: &[NodeReport], members: usize) -> bool {
+/// Whether at least half of the `members` take all `used` collections that a node with these `full`
+/// ones takes, and more. So full disks never take most of a cluster out of service.
+fn can_peers_take_over(
+    full: &BTreeSet<Collection>,
+    used: &BTreeSet<Collection>,
+    peers: &[NodeReport],
+    members: usize,
+) -> bool {
     let takes_more = |report: &&NodeReport| {
-        let rooms = report.room_bytes.iter();
-        let full_there: BTreeSet<Collection> =
-            rooms.filter(|(_, room)| **room == 0).map(|(collection, _)| *collection).collect();
+        let is_full = |collection: &Collection| report.room_bytes.get(collection) == Some(&0);
+        let full_there: BTreeSet<Collection> = used.iter().copied().filter(is_full).collect();
         report.stands_aside.is_empty() && full_there.is_subset(full) && full_there != *full
     };
     2 * peers.iter().filter(takes_more).count() >= members

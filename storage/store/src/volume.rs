@@ -13,6 +13,7 @@ use parking_lot::Mutex;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
+    level::Rule,
 };
 use state_machine::Domain;
 use state_storage::objects::{self, Collection, ObjectId, PartName, Record};
@@ -218,7 +219,11 @@ impl Volume {
 
     /// On how many nodes an object belongs, if the cluster has so many.
     pub(crate) fn copies(&self) -> usize {
-        self.configured_copies.unwrap_or_else(|| copies_for(self.node.log.voter_count()))
+        let log = &self.node.log;
+        // Earlier programs keep two, and all objects would lack a copy in the midst of an upgrade.
+        let follows_voters = log.level().has(Rule::CopiesFollowVoters);
+        let voters = if follows_voters { log.voter_count() } else { 1 };
+        self.configured_copies.unwrap_or_else(|| copies_for(voters))
     }
 
     pub(crate) fn view(&self) -> ClusterView {

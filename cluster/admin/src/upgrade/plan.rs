@@ -250,7 +250,7 @@ fn check_comes_back(
 }
 
 fn check_ready(status: &Status, node: u16, process: &ProcessStatus) -> Result<(), Obstacle> {
-    let Some(reason) = process.not_ready.clone() else { return Ok(()) };
+    let Some(reason) = failure_to_serve(process).cloned() else { return Ok(()) };
 
     let mut stores = status.storage.iter().flat_map(|storage| &storage.nodes);
     let report = stores.find(|store| store.node == node).and_then(|store| store.report.as_ref());
@@ -276,7 +276,13 @@ fn process<'n>(status: &Status, node: &'n Node) -> Result<&'n ProcessStatus, Obs
 }
 
 pub(super) fn serves(node: &Node) -> bool {
-    node.process.as_ref().is_some_and(|process| process.not_ready.is_none())
+    node.process.as_ref().is_some_and(|process| failure_to_serve(process).is_none())
+}
+
+/// Why a node is not ready, unless it only lacks room for files. It votes and serves then, and no
+/// wait would help.
+fn failure_to_serve(process: &ProcessStatus) -> Option<&String> {
+    process.not_ready.as_ref().filter(|reason| !reason.ends_with(storage_store::AT_RESERVE))
 }
 
 pub(super) fn voters(status: &Status) -> usize {

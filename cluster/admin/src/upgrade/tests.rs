@@ -100,6 +100,15 @@ fn a_restart_keeps_the_quorum_where_one_can_be_kept() {
 }
 
 #[test]
+fn a_node_at_its_disks_reserve_holds_up_no_restart() {
+    let mut status = cluster(3);
+    let reason = format!("the disk of /data {}", storage_store::AT_RESERVE);
+    process(&mut status, 2).not_ready = Some(reason);
+    assert_eq!(order(&status), [2, 3, 1]);
+    assert!(check_restart(&status, 3, false).is_ok());
+}
+
+#[test]
 fn a_step_awaits_a_new_process_its_version_its_readiness_and_its_log() {
     let mut status = cluster(3);
     let step = plan(&status, &Goal::Upgrade, false).unwrap().remove(0);

@@ -269,6 +269,8 @@ fn a_full_node_is_unready_only_while_most_nodes_have_room() {
         };
 
         third.reload(full.clone()).await;
+        assert_eq!(readiness().await, [200, 200, 200], "nobody uploads to this cluster");
+        upload(&first.backend(), "file", b"bytes").await;
         assert_eq!(readiness().await, [200, 200, 503]);
         second.reload(full).await;
         assert_eq!(readiness().await, [200, 200, 200]);
