@@ -63,9 +63,9 @@ impl Demuxer {
         Ok(None)
     }
 
-    /// Why the stream's audio is not passed on, if it is not.
+    /// Why the stream's audio, or else its rotation, is not passed on, if it is not.
     #[must_use]
-    pub fn dropped_audio(&self) -> Option<FlvError> {
+    pub fn left_out(&self) -> Option<FlvError> {
         self.reader.left_out()
     }
 

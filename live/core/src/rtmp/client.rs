@@ -135,9 +135,9 @@ impl Client {
         self.peer_knows_vp8
     }
 
-    /// Why the stream's audio is not passed on, if it is not.
+    /// Why the stream's audio, or else its rotation, is not passed on, if it is not.
     #[must_use]
-    pub fn dropped_audio(&self) -> Option<flv::FlvError> {
+    pub fn left_out(&self) -> Option<flv::FlvError> {
         self.reader.left_out()
     }
 

@@ -125,9 +125,9 @@ impl Server {
         Ok(None)
     }
 
-    /// Why the publisher's audio is not passed on, if it is not.
+    /// Why the publisher's audio, or else its rotation, is not passed on, if it is not.
     #[must_use]
-    pub fn dropped_audio(&self) -> Option<flv::FlvError> {
+    pub fn left_out(&self) -> Option<flv::FlvError> {
         self.reader.left_out()
     }
 

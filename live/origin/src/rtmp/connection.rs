@@ -158,8 +158,8 @@ impl<T: Transport> Connection<T> {
         loop {
             match timeout(SILENT_FOR_MAX, self.next_demuxed()).await {
                 Ok(Ok(Some(demuxed))) => {
-                    if self.server.dropped_audio() != left_out {
-                        left_out = self.server.dropped_audio();
+                    if self.server.left_out() != left_out {
+                        left_out = self.server.left_out();
                         publisher.set_fault(left_out.map(|error| error.to_string()));
                     }
                     if !publisher.ingest(demuxed) {
@@ -271,7 +271,7 @@ impl<T: Transport> Connection<T> {
                 () = units.closed() => break "this address has ended, or has another pusher".to_owned(),
                 read = timeout(SILENT_FOR_MAX, self.next_demuxed()) => read,
             };
-            if let Some(error) = self.server.dropped_audio() {
+            if let Some(error) = self.server.left_out() {
                 break error.to_string();
             }
             match read {

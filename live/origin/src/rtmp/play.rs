@@ -74,10 +74,10 @@ impl Player {
         }
     }
 
-    /// Why the stream's audio is not passed on, if it is not.
+    /// Why the stream's audio, or else its rotation, is not passed on, if it is not.
     #[must_use]
-    pub fn dropped_audio(&self) -> Option<FlvError> {
-        self.client.dropped_audio()
+    pub fn left_out(&self) -> Option<FlvError> {
+        self.client.left_out()
     }
 
     /// Sends pending output, then reads; returns the number of bytes read.

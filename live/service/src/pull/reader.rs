@@ -80,8 +80,8 @@ impl PullReader {
     /// Why some of the stream is not passed on.
     pub(super) fn left_out(&self) -> Option<String> {
         match &self.input {
-            PullInput::Rtmp(player) => player.dropped_audio().map(|error| error.to_string()),
-            PullInput::Flv(flv) => flv.1.dropped_audio().map(|error| error.to_string()),
+            PullInput::Rtmp(player) => player.left_out().map(|error| error.to_string()),
+            PullInput::Flv(flv) => flv.1.left_out().map(|error| error.to_string()),
             PullInput::Hls(reader) => reader.left_out(),
             PullInput::Mp4(reader) => reader.left_out(),
             PullInput::Rtsp(player) => player.fault().map(str::to_owned),
