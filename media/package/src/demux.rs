@@ -105,6 +105,7 @@ impl Demuxer {
             if bytes > self.file_bytes {
                 return Err(PackageError::Damaged("sample table").into());
             }
+            check_orientation(&track)?;
             let unplayable = || UnplayableFile(format!("{} cannot be played", track.codec()));
             units.push(config(&track).ok_or_else(unplayable)?);
 
@@ -219,8 +220,22 @@ pub(crate) fn oriented(track: &Track, sample: Bytes) -> Bytes {
         b"hvc1" | b"hev1" => VideoCodec::Hevc,
         _ => return sample,
     };
-    let Some(numbers) = track.matrix.as_chunks::<4>().0.first_chunk::<9>() else { return sample };
-    Orientation::from_matrix(numbers.map(i32::from_be_bytes)).declare(codec, sample)
+    orientation(track).declare(codec, sample)
+}
+
+/// Refuses a track that is turned by its matrix, if a stream would show it as it is stored.
+pub(crate) fn check_orientation(track: &Track) -> Result<(), UnplayableFile> {
+    if matches!(&track.entry.name, b"av01" | b"vp09") && orientation(track) != Orientation::UPRIGHT
+    {
+        let cause = "a stream cannot declare the rotation of AV1 or VP9: encode the video upright";
+        return Err(UnplayableFile(cause.to_owned()));
+    }
+    Ok(())
+}
+
+fn orientation(track: &Track) -> Orientation {
+    let numbers = track.matrix.as_chunks::<4>().0.first_chunk::<9>();
+    numbers.map(|it| Orientation::from_matrix(it.map(i32::from_be_bytes))).unwrap_or_default()
 }
 
 fn video_config(track: &Track, width: u32, height: u32) -> Option<VideoConfig> {

@@ -9,7 +9,7 @@ use proto::media::MediaKind;
 
 use crate::{
     PackageError, Track,
-    demux::{FRAME_BYTES_MAX, config, oriented},
+    demux::{FRAME_BYTES_MAX, check_orientation, config, oriented},
     index::SegmentIndexer,
 };
 
@@ -43,7 +43,10 @@ pub(crate) fn open(init: &[u8]) -> Result<Box<dyn SegmentDemuxer>, UnplayableFil
         let is_first = tracks.iter().flatten().all(|played| played.kind != kind);
         let config = config(track).filter(|_| is_first);
         match &config {
-            Some(_) => unplayable.retain(|(other, _)| *other != kind),
+            Some(_) => {
+                check_orientation(track)?;
+                unplayable.retain(|(other, _)| *other != kind);
+            }
             None if is_first => unplayable.push((kind, track.codec().to_owned())),
             None => {}
         }

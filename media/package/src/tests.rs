@@ -281,3 +281,24 @@ fn a_key_servers_answer_must_have_the_key_and_the_signalling_of_every_system() {
     assert_eq!(read(&system), Err(CpixError::KeyMissing(id)));
     assert_eq!(request.read_answer(b"<html></html>"), Err(CpixError::Malformed));
 }
+
+#[test]
+fn a_turned_file_is_no_stream_if_its_frames_cannot_declare_that() {
+    let mut file = PLAIN.file().to_vec();
+    let find = |file: &[u8], name: &[u8]| file.windows(4).rposition(|bytes| bytes == name).unwrap();
+    for (from, to) in [(b"avc1", b"av01"), (b"avcC", b"av1C")] {
+        let at = find(&file, from);
+        file[at..at + 4].copy_from_slice(to);
+    }
+    let refusal = |file: &[u8]| {
+        let tracks = index(&Bytes::copy_from_slice(file)).unwrap();
+        crate::Demuxer::of_tracks(tracks, file.len() as u64, &mut Vec::new()).err()
+    };
+    assert_eq!(refusal(&file), None);
+
+    // The matrix follows the box's name and ten words.
+    let at = find(&file, b"tkhd") + 44;
+    let quarter_turn = [0, 1 << 16, 0, -(1 << 16), 0].map(i32::to_be_bytes);
+    file[at..at + 20].copy_from_slice(quarter_turn.as_flattened());
+    assert!(refusal(&file).unwrap().0.contains("rotation"));
+}
