@@ -252,6 +252,21 @@ extended("across changes of the coding, a clip and the replay have each cue once
   }
 });
 
+extended("a recording of one file keeps its cues when its video is converted", shared, async ({ room: stream }) => {
+  const library = new LibraryClient(shared.node);
+  const { start, stop } = await recorder(shared.node);
+  await start(stream);
+  await broadcast(shared.node, stream, "160x90", { type: 242, more: ["-pix_fmt", "yuv444p"] });
+  await stop(stream);
+
+  const { id } = await until("the asset", async () => (await assetsOf(shared.node, stream))[0]);
+  assert.equal((await library.prepared(id)).state, "ready");
+  assert.ok((await fileIds(library, id)).main, "it is converted");
+  const cues = await cuesIn(library.url((await library.play(id)).mp4));
+  assert.deepEqual(cues.map(([text]) => text), Array(3).fill("cue-242-25"));
+  for (const [index, [, second]] of cues.entries()) assertNear(second, index, 0.3);
+});
+
 extended("a live that an orchestration encrypts does not play before that", shared, async ({ room: stream }) => {
   const { node } = shared;
   const library = new LibraryClient(node);

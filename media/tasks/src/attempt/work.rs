@@ -7,7 +7,7 @@ use media_inspect::HlsSource;
 use media_library::{Marks, StoredFile};
 use media_model::{
     Fault, FaultKind,
-    asset::{AssetState, FileRole},
+    asset::{AssetSource, AssetState, FileRole},
     info::MediaInfo,
     location::MediaInput,
     step::{Adaptive, Step, TranscriptSource},
@@ -124,7 +124,8 @@ async fn prepare(
     let Some((first, pieces)) = paths.split_first() else {
         return Err(Fault::new(FaultKind::NotMedia, "the asset has no original"));
     };
-    let source = media_steps::probe(workspace, first, SOURCE).await?;
+    let mut source = media_steps::probe(workspace, first, SOURCE).await?;
+    source.is_recording = matches!(record.asset.source, AssetSource::Live | AssetSource::Call);
     *info = Some(source.description());
     let work =
         StepWork { workspace, source: &source, pieces, inputs: &BTreeMap::new(), export: None };
