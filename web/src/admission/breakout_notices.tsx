@@ -124,6 +124,11 @@ function WaitingInMain({ state, rooms }: { state: AdmissionState; rooms: Breakou
             {titleOf(room)}
           </button>
         ))}
+      {waiting.length > 1 && (
+        <button type="button" class="quiet" onClick={() => state.report(state.distributeWaiting())}>
+          {t("distribute")}
+        </button>
+      )}
       <button type="button" class="quiet" onClick={() => state.leaveInMain(waiting)}>
         {t("dismiss")}
       </button>

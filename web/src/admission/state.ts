@@ -10,6 +10,7 @@ import { homeRoom } from "../core/token";
 import { keepForTab, keptForTab } from "../join/invitation";
 import type { Schemas } from "../schemas";
 import { t } from "../words/admission";
+import { deal } from "./dealing";
 import { askRoom, decide } from "./hosts";
 import { withRetries } from "./retry";
 
@@ -102,17 +103,16 @@ export class AdmissionState {
   /** Opens breakout rooms. With `distribute`, the guests are dealt out among them. `closesIn` is in seconds. */
   async openBreakouts(count: number, distribute: boolean, closesIn?: number): Promise<void> {
     const titles = Array.from({ length: count }, (_, index) => t("roomTitle", { number: index + 1 }));
-    this.isDistributing = true;
-    try {
+    await this.whileDistributing(async () => {
       const { main, rooms = [] } = await askRoom<Breakouts>(this.call, "PUT", "breakouts", { titles, closesIn });
-      for (const [index, { identity }] of (distribute ? this.guestsIn(main) : []).entries()) {
-        await this.assign(identity, (rooms[index % rooms.length] ?? main).room);
-      }
-      await this.refresh();
-    } finally {
-      this.isDistributing = false;
-      this.call.redraw();
-    }
+      if (distribute) await this.dealOut(this.guestsIn(main), rooms);
+    });
+  }
+
+  /** Deals out those who wait in the main room: latecomers, or the rest of a deal that has failed. */
+  distributeWaiting(): Promise<void> {
+    const waiting = this.waitingInMain();
+    return this.whileDistributing(() => this.dealOut(waiting, this.breakouts?.rooms ?? []));
   }
 
   async closeBreakouts(): Promise<void> {
@@ -190,6 +190,22 @@ export class AdmissionState {
 
   private guestsIn(room: BreakoutRoom): Visitor[] {
     return this.others(room).filter(({ identity }) => roleOf(this.call.meeting(), identity) === undefined);
+  }
+
+  private async whileDistributing(work: () => Promise<void>): Promise<void> {
+    this.isDistributing = true;
+    this.call.redraw();
+    try {
+      await work();
+      await this.refresh();
+    } finally {
+      this.isDistributing = false;
+      this.call.redraw();
+    }
+  }
+
+  private async dealOut(guests: Visitor[], rooms: BreakoutRoom[]): Promise<void> {
+    for (const [identity, room] of deal(guests, rooms)) await this.assign(identity, room);
   }
 
   private async assign(identity: string, room: string): Promise<void> {
