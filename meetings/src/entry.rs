@@ -184,9 +184,15 @@ async fn knock(
     let login = request.caller.token().and_then(|token| token.login);
     let account = account.map(|own| AccountSource { user: user.clone(), login, epoch: own.epoch });
 
-    let address = request.address();
-    let knock =
-        AccountKnock { link: &link, user: user.as_str(), account, name: &name, cancel, address };
+    let knock = AccountKnock {
+        link: &link,
+        user: user.as_str(),
+        account,
+        makers: request.caller.provenance().clone(),
+        name: &name,
+        cancel,
+        address: request.address(),
+    };
     knock_as_account(&meetings.rooms, room, knock).await.map(ProtoJson)
 }
 

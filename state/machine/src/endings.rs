@@ -261,6 +261,12 @@ impl Provenance {
         self.0.is_empty()
     }
 
+    /// Whether this is one of its makers.
+    #[must_use]
+    pub fn contains(&self, maker: &Maker) -> bool {
+        self.0.contains(maker)
+    }
+
     /// The names of the API keys among its makers.
     pub(crate) fn keys(&self) -> impl Iterator<Item = &str> {
         self.0.iter().filter_map(|maker| match maker {

@@ -49,6 +49,10 @@ mod signal_socket;
 use data_blobs::DataBlobTask;
 use signal_socket::{Incoming, SignalSocket};
 
+/// How often the session of a verified name looks whether its login has ended. The log cannot end
+/// such a session, because only the token says which of an account's logins it came from.
+const LOGIN_CHECK_EVERY: Duration = Duration::from_secs(2);
+
 /// What a session starts with.
 pub(crate) struct Entry {
     pub(crate) profile: Profile,
@@ -77,13 +81,16 @@ pub(crate) fn start(shared: &GatewayState, entry: Entry) -> mpsc::Sender<Arrival
     let is_agent = entry.joined.participant.kind == ParticipantKind::Agent;
     let now = moment(shared);
     metrics::gauge!("stoa_gateway_sessions").increment(1.0);
+    let signal = Signal::new(now, entry.profile, entry.joined, entry.opening);
+    let has_account = signal.token().lineage().is_some_and(|lineage| lineage.account.is_some());
     let session = Session {
         shared: shared.clone(),
         registered: RegistryGuard { shared: shared.clone(), sid },
-        signal: Signal::new(now, entry.profile, entry.joined, entry.opening),
+        signal,
         key: entry.key,
         keys: entry.keys,
         makers: entry.makers,
+        login_check_at: has_account.then(|| Instant::now() + LOGIN_CHECK_EVERY),
         is_key_successor: false,
         events: entry.events,
         arrivals,
@@ -114,6 +121,8 @@ struct Session {
     key: String,
     keys: KeySnapshot,
     makers: EndingWatch,
+    /// `None`: its token came from no account.
+    login_check_at: Option<Instant>,
     /// Whether `key` only stands in for one that was removed or changed.
     is_key_successor: bool,
     events: mpsc::Receiver<SessionEvent>,
@@ -144,6 +153,7 @@ enum Input {
     /// Holds the key that signs from here on.
     KeyRevoked(String),
     MakerEnded,
+    LoginCheck,
     Timeout,
 }
 
@@ -167,6 +177,7 @@ impl Session {
                 Input::Socket(Incoming::Lost) => self.on_lost(now),
                 Input::DataBlob(answer) => self.signal.handle_data_blob(answer),
                 Input::MakerEnded => self.on_maker_ended(now).await,
+                Input::LoginCheck => self.check_login(now).await,
                 // A revoked key also leaves the keys, and no successor may sign for it.
                 Input::KeyRevoked(_)
                     if self.makers.provenance().has_ended(&self.shared.log.state()) => {}
@@ -186,12 +197,6 @@ impl Session {
 
     async fn next_input(&mut self) -> Input {
         let deadline = self.signal.poll_timeout().map(|at| instant(&self.shared, at));
-        let wait = async {
-            match deadline {
-                Some(at) => sleep_until(at).await,
-                None => std::future::pending().await,
-            }
-        };
         tokio::select! {
             Some(arrival) = self.arrivals.recv() => Input::Arrival(arrival),
             // Until `join` was sent, events wait in their queue.
@@ -200,13 +205,22 @@ impl Session {
             answer = self.data_blob_task.answer() => Input::DataBlob(answer),
             Some(key) = self.keys.until_revoked(&self.key) => Input::KeyRevoked(key),
             () = self.makers.ended() => Input::MakerEnded,
-            () = wait => Input::Timeout,
+            () = wait_until(self.login_check_at) => Input::LoginCheck,
+            () = wait_until(deadline) => Input::Timeout,
+        }
+    }
+
+    async fn check_login(&mut self, now: Moment) {
+        let has_ended = self.shared.authenticator.has_account_ended(self.signal.token());
+        self.login_check_at = (!has_ended).then(|| Instant::now() + LOGIN_CHECK_EVERY);
+        if has_ended {
+            self.on_maker_ended(now).await;
         }
     }
 
     /// The room hears of no removal, which would keep the person out with a good token too.
     async fn on_maker_ended(&mut self, now: Moment) {
-        tracing::info!(participant = %self.registered.sid, "the key or operator behind a token has ended");
+        tracing::info!(participant = %self.registered.sid, "the key, operator or login behind a token has ended");
         self.send_to_node(SessionMessage::Leave { reason: LeaveReason::SignalLost }).await;
         let leave = Leave { reason: LeaveReason::Removed, rejoin: false };
         self.signal.handle_event(now, SessionEvent::Leave(leave));
@@ -393,6 +407,14 @@ impl Drop for RegistryGuard {
     fn drop(&mut self) {
         metrics::gauge!("stoa_gateway_sessions").decrement(1.0);
         self.shared.sessions.remove(&self.sid);
+    }
+}
+
+/// Never ends without a deadline.
+async fn wait_until(deadline: Option<Instant>) {
+    match deadline {
+        Some(at) => sleep_until(at).await,
+        None => std::future::pending().await,
     }
 }
 

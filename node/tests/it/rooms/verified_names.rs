@@ -4,8 +4,11 @@ use serde_json::{Value, json};
 
 use super::{HALL, LinkBearer, manage, present, string};
 use crate::{
-    applications::SHOP,
-    harness::{Client, Node, Request, SignalSocket, claims_of, host_token, simulate, until},
+    applications::{SHOP, keys::Key},
+    harness::{
+        Client, Node, Request, SECOND, SignalSocket, claims_of, host_token, pass, secret_of,
+        simulate, until,
+    },
 };
 
 const NAME: &str = "Ada King";
@@ -276,6 +279,56 @@ fn an_account_loses_its_seat_in_the_meeting_that_it_was_moved_into() {
             }
         });
     }
+}
+
+#[test]
+fn the_seat_and_the_token_of_a_verified_name_end_with_the_key_behind_its_login() {
+    for (is_by_login, is_revoked) in [(false, false), (false, true), (true, false), (true, true)] {
+        simulate(async move |world| {
+            let secret = secret_of("key-of-web");
+            let key = Key(json!({ "name": "web", "secret": secret }));
+            let node = world.node(json!({ "keys": { "web": secret } })).await;
+            let [bob] = LinkBearer::invite(&node, "guest", ["Bob"]).await;
+            node.enroll(["ada"]).await;
+            let token = if is_by_login {
+                let login = json!({ "user": "ada", "device": "phone" });
+                let login = key.backend(&node).post("/v1/sessions", login).ok().await;
+                string(&login["accessToken"]).to_owned()
+            } else {
+                key.sign(json!({ "sub": "ada", "im": true }))
+            };
+            let ada = knock(&node.anonymous().with_token(&token), &bob.link).ok().await;
+            let socket = SignalSocket::join(&node, string(&ada["token"])).await;
+
+            if is_revoked {
+                node.operator().delete(&key.path()).ok().await;
+            } else {
+                node.reload(json!({})).await;
+            }
+            socket.told("leave", |_| true).await;
+            assert_eq!(SignalSocket::refused(&node, string(&ada["token"])).await.status, 401);
+        });
+    }
+}
+
+#[test]
+fn a_logout_ends_the_call_of_its_own_device_and_of_no_other() {
+    simulate(async |world| {
+        let node = world.node(json!({})).await;
+        let [bob] = LinkBearer::invite(&node, "guest", ["Bob"]).await;
+        let phone = log_in(&node, "phone").await;
+        let laptop = log_in(&node, "laptop").await;
+        let ada = knock(&phone, &bob.link).ok().await;
+        let socket = SignalSocket::join(&node, string(&ada["token"])).await;
+
+        laptop.delete("/v1/sessions/current").ok().await;
+        pass(3 * SECOND).await;
+        assert!(!socket.is_closed());
+
+        phone.delete("/v1/sessions/current").ok().await;
+        pass(3 * SECOND).await;
+        assert!(socket.is_closed());
+    });
 }
 
 #[test]

@@ -56,7 +56,7 @@ impl Authenticator {
     pub fn link_maker(&self, claims: &Claims) -> LinkMaker {
         let is_vouched = |operator: &OperatorSource| {
             let maker = Maker::Operator { name: operator.name.clone(), since_s: operator.since_s };
-            self.vouched_provenance(&claims.token) == Some(Provenance::default().with(maker))
+            self.vouched_provenance(&claims.token).is_some_and(|makers| makers.contains(&maker))
         };
         match claims.token.lineage().and_then(|lineage| lineage.operator).filter(is_vouched) {
             Some(operator) => LinkMaker::Operator(operator.name),

@@ -3,7 +3,7 @@
 use platform_auth::{
     AuthError, Claims, JOB_CLAIM, LEEWAY_S, SESSION_CLAIM, Token,
     invite_link::Role,
-    lineage::{Lineage, SOURCES_MAX},
+    lineage::{AccountSource, Lineage, SOURCES_MAX},
 };
 use proto::{
     egress::Egress,
@@ -134,18 +134,26 @@ impl Authenticator {
         (has_ended || is_revoked).then(|| token.readmitted(moved_at_s, removed))
     }
 
+    /// Whether this is the token of a verified name whose account or login has ended.
+    #[must_use]
+    pub fn has_account_ended(&self, token: &Token) -> bool {
+        let lineage = token.lineage();
+        let holds = lineage.and_then(|lineage| self.account_holds(&lineage.account?).ok());
+        holds == Some(false)
+    }
+
     /// Refuses the token of a verified name if its account or its login has ended.
     fn check_account(&self, lineage: Option<&Lineage>) -> Result<(), Error> {
         let Some(source) = lineage.and_then(|lineage| lineage.account.as_ref()) else {
             return Ok(());
         };
+        if self.account_holds(source)? { Ok(()) } else { Err(AuthError::AccountEnded.into()) }
+    }
 
+    fn account_holds(&self, source: &AccountSource) -> Result<bool, Error> {
         let mut account = None;
         self.log.view(&mut |rows| account = state_machine::chat::account(rows, &source.user))?;
-        if account.is_some_and(|account| source.holds_in(&account)) {
-            return Ok(());
-        }
-        Err(AuthError::AccountEnded.into())
+        Ok(account.is_some_and(|account| source.holds_in(&account)))
     }
 
     pub(super) fn check_standing(&self, state: &State, claims: &Claims) -> Result<(), Error> {

@@ -32,7 +32,7 @@ use proto::{
 use state_calls::admissions::{
     AdmissionAction, AdmissionVerdict, HostingAction, is_guest_of_link, knocking_identity,
 };
-use state_machine::rooms::Rooms;
+use state_machine::{endings::Provenance, rooms::Rooms};
 use tokio::time::Instant;
 
 use super::{HOST, require_host};
@@ -96,6 +96,8 @@ pub struct AccountKnock<'a> {
     pub user: &'a str,
     /// What the token ends with. `None`: a back end knocks for a name without an account.
     pub account: Option<AccountSource>,
+    /// The API keys and the operator behind the login, with which the token ends too.
+    pub makers: Provenance,
     /// The account's display name.
     pub name: &'a str,
     /// They leave the waiting room.
@@ -111,6 +113,8 @@ struct Knock {
     name: Option<String>,
     /// The account behind a verified name.
     account: Option<AccountSource>,
+    /// The makers of that account's login.
+    makers: Provenance,
     cancel: bool,
     drop_role: bool,
     address: IpAddr,
@@ -172,7 +176,7 @@ pub fn sign_link(
     let expires_at = (now_s + valid_s).min(invite_link::latest_expiry_s(caller, is_in_call));
     let link = role.link(room.as_str(), issue_time_s(api, room, role), expires_at);
     let link = link.with_lineage(&api.authenticator.lineage_from(caller)?);
-    let token = sign(api, caller, invite_link::with_title(link, title))?;
+    let token = sign(api, caller, invite_link::with_title(link, title), Provenance::default())?;
     Ok(pb::InviteLink { url: String::new(), token, expires_at })
 }
 
@@ -227,8 +231,9 @@ async fn knock(
     let may_rename = caller.grant.permission.can_update_metadata && !identity.is_verified();
     let name = Some(name).filter(|name| (role.is_some() || may_rename) && !name.trim().is_empty());
 
-    let knock =
-        Knock { identity, name, account: None, cancel, drop_role, address: request.address() };
+    let makers = Provenance::default();
+    let address = request.address();
+    let knock = Knock { identity, name, account: None, makers, cancel, drop_role, address };
     answer_knock(&api, caller, room, knock).await.map(ProtoJson)
 }
 
@@ -244,7 +249,7 @@ pub async fn knock_as_account(
 ) -> Result<pb::DoorAnswer, Error> {
     // An older node would let them change the name.
     api.log.require_rule(Rule::VerifiedNames)?;
-    let AccountKnock { link, user, account, name, cancel, address } = knock;
+    let AccountKnock { link, user, account, makers, name, cancel, address } = knock;
     let link = api.authenticator.for_knock().verify(link)?;
     let no_link = || Error::field("link", "the token of an invite link is expected");
     let role = Role::of(&link).ok_or_else(no_link)?;
@@ -264,7 +269,7 @@ pub async fn knock_as_account(
         .await?;
     let name = name.get(..name.floor_char_boundary(NAME_BYTES_MAX)).map(str::to_owned);
     // A co-host's role is the account's, so no other user of the device could inherit it.
-    let knock = Knock { identity, name, account, cancel, drop_role: false, address };
+    let knock = Knock { identity, name, account, makers, cancel, drop_role: false, address };
     answer_knock(api, &link, room, knock).await
 }
 
@@ -274,7 +279,7 @@ async fn answer_knock(
     room: RoomName,
     knock: Knock,
 ) -> Result<pb::DoorAnswer, Error> {
-    let Knock { identity, name, account, cancel, drop_role, address } = knock;
+    let Knock { identity, name, account, makers, cancel, drop_role, address } = knock;
     let is_named = name.is_some();
     let name = name.unwrap_or_else(|| caller.grant.name.clone());
 
@@ -323,7 +328,7 @@ async fn answer_knock(
         let name = decision.fixed_name.unwrap_or(name);
         token.name = (!name.is_empty()).then_some(name);
         let token = token.with_lineage(&Lineage { account, ..lineage.unwrap_or_default() });
-        answer.token = sign(api, caller, token)?;
+        answer.token = sign(api, caller, token, makers)?;
     }
     let assigned =
         breakout_of(api, &room, &identity).filter(|_| verdict == AdmissionVerdict::Enter);
@@ -390,18 +395,28 @@ fn issue_time_s(api: &RoomsApi, room: &RoomName, role: Role) -> u64 {
     api.clock.now().as_secs().max(revoked.issued_before_s)
 }
 
-/// Signs with the caller's key, so that a link allows no more than that key may sign.
-fn sign(api: &RoomsApi, caller: &Caller, token: Token) -> Result<String, Error> {
+/// Signs with the caller's key, so that a link allows no more than that key may sign. The token
+/// ends with the caller's makers, and with the `others`.
+fn sign(
+    api: &RoomsApi,
+    caller: &Caller,
+    token: Token,
+    others: Provenance,
+) -> Result<String, Error> {
+    let token = if others.is_empty() {
+        api.authenticator.vouch_as(token, caller)
+    } else {
+        api.authenticator.vouch(token, &api.authenticator.provenance(caller).and(others))
+    };
+
     let key = caller.key.as_str();
-    api.keys.sign(Some(key), &api.authenticator.vouch_as(token, caller)).map_err(
-        |error| match error {
-            platform_auth::SignError::NotPermitted(grant) => {
-                AuthError::KeyNotPermitted { key: key.to_owned(), grant }.into()
-            }
-            platform_auth::SignError::UnknownKey => AuthError::UnknownKey.into(),
-            platform_auth::SignError::Encoding => Error::Internal,
-        },
-    )
+    api.keys.sign(Some(key), &token).map_err(|error| match error {
+        platform_auth::SignError::NotPermitted(grant) => {
+            AuthError::KeyNotPermitted { key: key.to_owned(), grant }.into()
+        }
+        platform_auth::SignError::UnknownKey => AuthError::UnknownKey.into(),
+        platform_auth::SignError::Encoding => Error::Internal,
+    })
 }
 
 fn role_named(name: &str) -> Result<Role, Error> {

@@ -368,6 +368,15 @@ impl<'a> Kit<'a> {
         let admitted = self.bearer(&token).post(&path, json!({ "link": link["token"] })).ok().await;
         let ties = [self.makers_secret(), Tie::Guest(self.number)];
         self.add(Kind::VerifiedNamesToken, &ties, Trial::join(&string(&admitted["token"])));
+
+        // By another's link, only the login ties the token to the maker.
+        let login = json!({ "user": user, "device": "phone" });
+        let login = self.caller.post("/v1/sessions", login).ok().await;
+        let links = format!("/v1/rooms/{room}/invite-links");
+        let link = self.node.room_admin(&room).post(&links, json!({ "role": "host" })).ok().await;
+        let knock = holder(self.node, &login).post(&path, json!({ "link": link["token"] }));
+        let token = string(&knock.ok().await["token"]);
+        self.add(Kind::VerifiedNamesToken, &[Tie::Guest(self.number)], Trial::join(&token));
     }
 
     async fn add_signed_upload(&mut self) {
