@@ -1,6 +1,6 @@
 //! The ingress domain. Its rules are in `state_rooms::ingress`.
 
-use alloc::{boxed::Box, vec, vec::Vec};
+use alloc::{boxed::Box, string::String, vec, vec::Vec};
 use core::{slice, time::Duration};
 
 use proto::{
@@ -13,10 +13,11 @@ use proto::{
     },
     level::{Level, Rule},
     room,
+    store::View,
 };
 
 use crate::{
-    Domain, Tick, Transaction,
+    Domain, State, Tick, Transaction,
     application_sweep::{ROWS_EACH, Sweep, first_text},
     endings::{self, Thing},
     ingress_sessions,
@@ -26,6 +27,7 @@ use crate::{
     rooms::{RoomDomainEvent, Rooms},
     snapshot::{self, INGRESS},
     standings::Derivation,
+    withdrawals::restore::report,
 };
 
 /// Ingresses whose access expires in one tick at most.
@@ -105,6 +107,29 @@ impl Domain for Ingresses {
         if let Thing::Ingress(id) = thing {
             delete_all(tx, vec![id.clone()]);
         }
+    }
+
+    fn shows_withdrawals(key: &[u8]) -> bool {
+        key.starts_with(INGRESS)
+    }
+
+    /// One that was deleted is only disabled, so that a deletion by mistake can be undone.
+    fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+        // If they cannot be read, no ingress is known to be still wanted.
+        let later = State::read(later).unwrap_or_default().ingresses;
+        let has_ended = |own: &&Ingress| {
+            own.guest.enabled && !later.ingress(&own.id).is_some_and(|new| new.guest.enabled)
+        };
+        let ended: Vec<Ingress> =
+            tx.state().ingresses.ingresses().filter(has_ended).cloned().collect();
+
+        let mut count = 0;
+        for Ingress { id, guest, .. } in ended {
+            let guest = Box::new(IngressParticipant { enabled: false, ..guest });
+            let command = IngressCommand { ingress: id, action: IngressAction::Update { guest } };
+            count += usize::from(Self::apply(tx, command).is_ok());
+        }
+        report("ingresses that were disabled or deleted are disabled", count)
     }
 
     fn due(tick: &Tick<'_>) -> Vec<IngressCommand> {

@@ -11,6 +11,7 @@ use proto::{
         command::{AccountAction, Keep},
         id::ClientKey,
     },
+    ingress::{IngressAction, IngressCommand, IngressParticipant, Input},
     level::Level,
     room::command::{RevokedTokens, RoomAction},
     store::{Batch, Direction, Memory, ScanControl, View as _},
@@ -24,6 +25,7 @@ use state_machine::{
     api_keys::{ApiKeyCommand, ApiKeys, NewKey},
     applications::{ApplicationChange, ApplicationCommand, Applications},
     chat::{self, Chat},
+    ingress::Ingresses,
     testing::Replica,
     withdrawals::restore,
 };
@@ -200,6 +202,39 @@ fn a_deleted_application_comes_back_suspended_and_a_revoked_link_stays_so() {
     assert_eq!(states, [ApplicationState::Active, ApplicationState::Suspended]);
     let link = state.standing(&"hall".into(), &"stoa:guest-link".into()).unwrap();
     assert!(link.ended_at.is_some_and(|at| at < state.standings.last_ending()));
+}
+
+#[test]
+fn an_ingress_that_was_deleted_or_disabled_comes_back_disabled() {
+    let names = ["deleted", "disabled", "sound"];
+    let guest = |name: &str, enabled| {
+        Box::new(IngressParticipant {
+            room: "hall".into(),
+            identity: name.into(),
+            name: String::new(),
+            metadata: String::new(),
+            label: String::new(),
+            enabled,
+        })
+    };
+    let act = |replica: &mut Replica, name: &str, action| {
+        replica.apply::<Ingresses>(&IngressCommand { ingress: name.into(), action }).unwrap();
+    };
+    let mut replica = Replica::new(DOMAINS);
+    for name in names {
+        let input = Input::Stream { name: name.into() };
+        act(&mut replica, name, IngressAction::Create { input, guest: guest(name, true) });
+    }
+
+    let (rows, said) = restored(replica, |replica| {
+        act(replica, "deleted", IngressAction::Delete);
+        act(replica, "disabled", IngressAction::Update { guest: guest("disabled", false) });
+    });
+
+    let ingresses = State::read(&rows).unwrap().ingresses;
+    let is_enabled = names.map(|name| ingresses.ingress(&name.into()).unwrap().guest.enabled);
+    assert_eq!(is_enabled, [false, false, true]);
+    assert_eq!(said, ["ingresses that were disabled or deleted are disabled: 2"]);
 }
 
 #[test]
