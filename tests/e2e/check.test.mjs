@@ -43,7 +43,7 @@ test("what cannot work is refused before a node starts", async () => {
     ['path_prefix = "/docs"', /path_prefix must not begin/],
     [peer, /needs a token/],
     [`${peer}\ncluster.token_file = "missing"`, /cluster.token_file missing/],
-    [`${peer}\ncluster.secret = "${"s".repeat(32)}"\ncluster.address = "127.0.0.1:${base + 10}"`, /is not in cluster.peers/],
+    [`${peer}\ncluster.secret = "${"9f1c2d6a".repeat(4)}"\ncluster.address = "127.0.0.1:${base + 10}"`, /is not in cluster.peers/],
     ['cluster.certificates = "missing"', /reading the certificates in missing/],
     ['cluster.certificates = "ours/node-2"', /are not those of node 1/],
     ['cluster.certificates = "foreign-ca.pem"', /are not those of node 1/],

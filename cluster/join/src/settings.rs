@@ -194,6 +194,12 @@ impl Settings {
         !self.secret.0.is_empty() || is_set(&self.secret_file)
     }
 
+    /// Puts this text in the place of the shared secret, whichever key has given that.
+    pub fn replace_secret(&mut self, secret: String) {
+        self.secret = Redacted(secret);
+        self.secret_file = PathBuf::new();
+    }
+
     /// Whether a member would found a new cluster after losing its data, under a new CA. Its old
     /// peers then have no way to prove that it is one of them.
     #[must_use]

@@ -3,9 +3,13 @@
 //!
 //! Development mode is open by design, so nothing is refused there.
 
+use std::sync::LazyLock;
+
+use aws_lc_rs::hmac;
+
 use super::{
     Config,
-    secrets::{fault_of_key, fault_of_secret},
+    secrets::{cluster_secret, fault_of_key, fault_of_secret},
 };
 
 const SHARED_STREAM_KEY: &str = "live.push.keys and live.play.keys share a key, so every viewer could publish; give each its own";
@@ -15,7 +19,7 @@ impl Config {
     pub(crate) fn open_access(&self) -> Vec<String> {
         let keys = self.refused_keys().into_iter().map(|(_, fault)| fault);
         let secrets = self.signing_secrets().into_iter();
-        let secrets = secrets.filter_map(|(setting, secret)| fault_of_secret(setting, secret));
+        let secrets = secrets.filter_map(|(setting, secret)| fault_of_secret(setting, &secret));
         let mut faults: Vec<String> = keys.chain(secrets).collect();
 
         if !self.dev && self.live.push.keys.iter().any(|key| self.live.play.keys.contains(key)) {
@@ -53,10 +57,16 @@ impl Config {
         }
 
         // An empty one would accept a request without a token.
-        for secret in self.sms.carriers.iter_mut().map(|carrier| &mut carrier.callback_secret) {
+        for (index, carrier) in self.sms.carriers.iter_mut().enumerate() {
+            let secret = &mut carrier.callback_secret;
             if !secret.is_empty() && is_guessable(secret) {
-                *secret = format!("{:032x}", rand::random::<u128>());
+                *secret = unknown_secret(&format!("carrier {index}"));
             }
+        }
+
+        // A member needs it only to admit others. Without any, it would advertise another address.
+        if shared_secret(self).is_some_and(|secret| is_guessable(&secret)) {
+            self.cluster.replace_secret(unknown_secret("cluster"));
         }
     }
 
@@ -78,20 +88,22 @@ impl Config {
     }
 
     /// The secrets that a node does not use because anybody can guess them.
-    pub(super) fn refused_secrets(&self) -> Vec<&str> {
+    pub(super) fn refused_secrets(&self) -> Vec<String> {
         let keys = self.refused_keys().into_iter();
-        let keys = keys.filter_map(|(name, _)| self.keys.get(&name).map(String::as_str));
+        let keys = keys.filter_map(|(name, _)| self.keys.get(&name).cloned());
         let others = self.signing_secrets().into_iter().map(|(_, secret)| secret);
         keys.chain(others.filter(|secret| fault_of_secret("", secret).is_some())).collect()
     }
 
     /// The secrets beside API keys with which a stranger could get in, each after its setting.
-    fn signing_secrets(&self) -> Vec<(&'static str, &str)> {
+    fn signing_secrets(&self) -> Vec<(&'static str, String)> {
         if self.dev {
             return Vec::new();
         }
 
+        let shared = shared_secret(self).unwrap_or_default();
         let mut all = vec![
+            ("the secret of the cluster", shared.as_str()),
             ("chat.secret", self.chat.secret.as_str()),
             ("library.secret", self.library.secret.as_str()),
             ("sip.secret", self.sip.secret.as_str()),
@@ -108,8 +120,21 @@ impl Config {
         all.extend(callbacks.map(|secret| ("sms.carriers.callback_secret", secret)));
 
         all.retain(|(_, secret)| !secret.is_empty());
-        all
+        all.into_iter().map(|(setting, secret)| (setting, secret.to_owned())).collect()
     }
+}
+
+/// The secret with which a node joins the cluster, as the nodes compare it.
+fn shared_secret(config: &Config) -> Option<String> {
+    let secret = cluster_secret(config)?.trim().to_owned();
+    (!secret.is_empty()).then_some(secret)
+}
+
+/// Each purpose has its own, because a carrier is told its secret. It stays the same while the
+/// process runs, so that a reload finds no change in it.
+fn unknown_secret(purpose: &str) -> String {
+    static SEED: LazyLock<[u8; 32]> = LazyLock::new(rand::random);
+    hex::encode(hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &*SEED), purpose.as_bytes()))
 }
 
 #[cfg(test)]
@@ -159,6 +184,7 @@ mod tests {
             "live.play.keys = ['changeme']",
             "live.edge_keys = ['changeme']",
             "library.play.keys = ['changeme']",
+            "cluster.secret = 'changemechangemechangemechangeme'",
             "sms.carriers = [{ callback_secret = 'changeme' }]",
         ] {
             let mut config = read(setting);
@@ -166,6 +192,24 @@ mod tests {
             config.close_open_access();
             assert!(!serde_json::to_string(&config).unwrap().contains("changeme"), "{setting}");
             assert_eq!(read(&format!("dev = true\n{setting}")).open_access(), [""; 0]);
+        }
+    }
+
+    #[test]
+    fn a_guessable_secret_in_the_file_of_the_cluster_admits_nobody() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for (secret, is_refused) in [
+            ("the output of openssl rand -hex 32", true),
+            ("%STOA_PRODUCTION_CLUSTER_SHARED_SECRET%", true),
+            ("abababababababababababababababab", true),
+            (GOOD, false),
+        ] {
+            std::fs::write(&file, format!("{secret}\n")).unwrap();
+            let mut config = read(&format!("cluster.secret_file = '{}'", file.path().display()));
+            assert_eq!(config.open_access().len(), usize::from(is_refused), "{secret}");
+
+            config.close_open_access();
+            assert_eq!(super::shared_secret(&config).unwrap() != secret, is_refused, "{secret}");
         }
     }
 

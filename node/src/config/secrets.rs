@@ -162,7 +162,7 @@ fn all_secrets<'c>(config: &'c Config, cluster_secret: &'c str) -> Vec<Secret<'c
 }
 
 /// The cluster's shared secret, from either of its settings. The section reports its own errors.
-fn cluster_secret(config: &Config) -> Option<String> {
+pub(super) fn cluster_secret(config: &Config) -> Option<String> {
     let section = serde_json::to_value(&config.cluster).ok()?;
     let file = Path::new(section.get("secret_file")?.as_str()?);
     // Reading a pipe would take the secret away from the cluster.
@@ -202,7 +202,7 @@ pub(super) fn warnings(config: &Config) -> Vec<String> {
 
     // What is refused has a sentence of its own.
     let refused = config.refused_secrets();
-    let working = own.chain(copied).filter(|(_, secret)| !refused.contains(secret));
+    let working = own.chain(copied).filter(|(_, secret)| !refused.iter().any(|it| it == secret));
     let weak = working.filter_map(|(name, secret)| {
         let why = weakness(secret)?;
         let name = name.replacen("the secret", "The secret", 1).replacen("a key", "A key", 1);
@@ -337,27 +337,6 @@ mod tests {
             found += count;
         }
         assert!(found >= 12, "{found}");
-    }
-
-    fn count_warnings(text: &str) -> usize {
-        let file = tempfile::NamedTempFile::new().unwrap();
-        std::fs::write(&file, text).unwrap();
-        warnings(&Config::read(Some(file.path()), Flags::default()).unwrap()).len()
-    }
-
-    #[test]
-    fn a_placeholder_as_the_secret_of_the_cluster_is_warned_of() {
-        let file = tempfile::NamedTempFile::new().unwrap();
-        let from_file = format!("cluster.secret_file = '{}'", file.path().display());
-        for (secret, count) in [
-            ("the output of openssl rand -hex 32", 1),
-            ("%STOA_PRODUCTION_CLUSTER_SHARED_SECRET%", 1),
-            ("9f1c2d6a7b3e4f50817263544a5b6c7d", 0),
-        ] {
-            std::fs::write(&file, format!("{secret}\n")).unwrap();
-            assert_eq!(count_warnings(&from_file), count, "{secret}");
-            assert_eq!(count_warnings(&format!("cluster.secret = '{secret}'")), count, "{secret}");
-        }
     }
 
     fn toml_blocks(path: &Path) -> Vec<String> {
