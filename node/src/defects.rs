@@ -4,6 +4,8 @@
 //! data starts, because an upgrade must not stop it. It runs without what would let anybody in, and
 //! reports a critical finding.
 
+use std::{fs, path::Path};
+
 use anyhow::ensure;
 use conditions::Condition;
 use proto::id::NodeId;
@@ -16,6 +18,9 @@ const SETTING_REFUSED: Condition = Condition::new(
     "/docs/reference/operating.html#refused-settings",
 )
 .critical();
+
+/// In the data folder: the defects with which the node runs, one on each line.
+const FILE: &str = "refused-settings";
 
 /// A sentence for each defect of a configuration as it was written.
 pub(crate) fn find(config: &Config) -> Vec<String> {
@@ -30,8 +35,22 @@ pub(crate) fn refuse(defects: &[String], already: &[String]) -> anyhow::Result<(
     Ok(())
 }
 
-/// Raises the finding for the defects with which a node runs, or clears it.
-pub(crate) fn report(node: NodeId, defects: &[String]) {
+/// The defects with which the node of this data folder runs.
+pub(crate) fn of_running_node(data: &Path) -> Vec<String> {
+    fs::read_to_string(data.join(FILE)).unwrap_or_default().lines().map(str::to_owned).collect()
+}
+
+/// Raises the finding for the defects with which a node runs, or clears it, and notes them in its
+/// `data` folder.
+pub(crate) fn report(node: NodeId, data: &Path, defects: &[String]) {
+    // The node checks each reload itself, so a wrong file only makes `stoa check` disagree with it.
+    let file = data.join(FILE);
+    let _ = if defects.is_empty() {
+        fs::remove_file(file)
+    } else {
+        fs::write(file, defects.join("\n"))
+    };
+
     for defect in defects {
         // Finding: settingRefused.
         tracing::error!("a setting is refused: {defect}");
@@ -50,6 +69,11 @@ fn unworkable(config: &Config) -> Vec<String> {
     // A browser that is given one URL of another scheme makes no connection at all.
     if !config.rtc.ice_servers.iter().flat_map(|server| &server.urls).all(|url| is_ice_url(url)) {
         defects.push("rtc.ice_servers.urls must begin with stun:, turn: or turns:".to_owned());
+    }
+    if config.ignores_section("callbacks") {
+        defects.push(
+            "[callbacks] is not read from keys_file, so its back ends guard nothing; move it to the configuration file".to_owned(),
+        );
     }
     if !config.cluster.has_valid_http() {
         defects.push("cluster.http must be a URL such as https://a.example.org".to_owned());

@@ -61,7 +61,7 @@ impl SharedSettings {
         applications.configure(config.key_files(), None);
         applications.registered().await;
         config.keyring = applications.keyring();
-        defects::report(log.node(), &config.defects);
+        defects::report(log.node(), &config.data, &config.defects);
 
         Ok(Self {
             applications,
@@ -180,7 +180,7 @@ impl Reloader {
         restart_required.retain(|key| !started.can_reload(key, &next));
         self.shared.applications.check(&next.key_files()).await?;
         self.apply(started, &next)?;
-        defects::report(self.shared.node, &next.defects);
+        defects::report(self.shared.node, &started.data, &next.defects);
         let mut warnings = next.warnings();
         let pending =
             restart_required.iter().map(|key| format!("{key} changes at the next restart."));

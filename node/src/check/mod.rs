@@ -38,6 +38,10 @@ pub(crate) struct Args {
     /// Ask whether the node or edge on this machine is ready, and exit with 1 if it is not.
     #[arg(long, conflicts_with = "url")]
     ready: bool,
+    /// Check the configuration for a reload, which accepts the refused settings that the running
+    /// node already has.
+    #[arg(long, conflicts_with_all = ["url", "ready"])]
+    reload: bool,
     #[command(flatten)]
     flags: Flags,
 }
@@ -47,7 +51,8 @@ impl Args {
         let file = self.config.as_deref();
         if self.url.is_none() && !self.ready {
             let config = Config::with_flags(file, self.flags).and_then(reload::checked);
-            let config = config.and_then(on_this_machine).context(InvalidConfig)?;
+            let check = if self.reload { for_reload } else { on_this_machine };
+            let config = config.and_then(check).context(InvalidConfig)?;
             models::print_status(&config)?;
             return report_valid(&config);
         }
@@ -68,6 +73,16 @@ pub(crate) fn report_valid(config: &Config) -> anyhow::Result<()> {
         writeln!(std::io::stderr(), "warning: {warning}")?;
     }
     say("the configuration is valid")
+}
+
+fn for_reload(config: Config) -> anyhow::Result<Config> {
+    preflight::check(&config, &addresses::for_media(&config))?;
+    let defects = defects::find(&config);
+    defects::refuse(&defects, &defects::of_running_node(&config.data))?;
+    for defect in defects {
+        writeln!(std::io::stderr(), "warning: {defect}")?;
+    }
+    Ok(config)
 }
 
 fn on_this_machine(config: Config) -> anyhow::Result<Config> {

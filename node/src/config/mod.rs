@@ -301,6 +301,11 @@ impl Config {
         warnings
     }
 
+    /// Whether `keys_file` has this section, where it has no effect.
+    pub(crate) fn ignores_section(&self, name: &str) -> bool {
+        self.source.ignored.iter().any(|ignored| ignored == name)
+    }
+
     /// Whether `bind` has taken the media ports to loopback on a node for other machines.
     fn hides_media(&self) -> bool {
         // Nodes with moved ports behind a proxy are usually a trial on one machine.
