@@ -17,7 +17,7 @@ use proto::{
 };
 
 use crate::{
-    Domain, State, Tick, Transaction,
+    Domain, Tick, Transaction,
     application_sweep::{ROWS_EACH, Sweep, first_text},
     endings::{self, Thing},
     ingress_sessions,
@@ -115,8 +115,10 @@ impl Domain for Ingresses {
 
     /// One that was deleted is only disabled, so that a deletion by mistake can be undone.
     fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+        let rows = snapshot::rows_with(later, INGRESS);
         // If they cannot be read, no ingress is known to be still wanted.
-        let later = State::read(later).unwrap_or_default().ingresses;
+        let later = state_rooms::ingress::Ingresses::from_rows(rows.iter().map(Vec::as_slice))
+            .unwrap_or_default();
         let has_ended = |own: &&Ingress| {
             own.guest.enabled && !later.ingress(&own.id).is_some_and(|new| new.guest.enabled)
         };

@@ -98,6 +98,16 @@ struct Position {
     count: u64,
 }
 
+/// The rows whose keys begin with `prefix`.
+pub(crate) fn rows_with(view: &dyn View, prefix: &[u8]) -> Vec<Vec<u8>> {
+    let mut rows = Vec::new();
+    view.scan_prefix(prefix, Direction::Up, &mut |_, row| {
+        rows.push(row.to_vec());
+        ScanControl::Continue
+    });
+    rows
+}
+
 impl State {
     /// Reads it from the rows.
     ///
@@ -108,14 +118,7 @@ impl State {
             None => Position::default(),
             Some(row) => postcard::from_bytes(&row).map_err(|_| RestoreError::Malformed)?,
         };
-        let rows = |prefix: &[u8]| {
-            let mut rows = Vec::new();
-            view.scan_prefix(prefix, Direction::Up, &mut |_, row| {
-                rows.push(row.to_vec());
-                ScanControl::Continue
-            });
-            rows
-        };
+        let rows = |prefix: &[u8]| rows_with(view, prefix);
         let (at, head) = (position.at, view.get(EGRESS_HEAD));
         let rooms = Rooms::from_split_rows(
             at,
