@@ -20,8 +20,8 @@ pub(super) const VOUCHER_CLAIM: &str = "stoaMakers";
 /// The claim with the makers of the URL for which a viewer has got the token. It needs no voucher,
 /// because they count beside the signer and so can only end the token sooner.
 pub(super) const URL_MAKERS_CLAIM: &str = "stoaUrlMakers";
-/// A longer one is not Stoa's, and would only fill the log.
-const URL_MAKERS_BYTES_MAX: usize = 1024;
+/// A longer list of makers is not Stoa's, and would only fill the log.
+const CLAIMED_MAKERS_BYTES_MAX: usize = 1024;
 const PURPOSE: &str = "makers of a token";
 /// The claims that reach beyond a token's room.
 const WIDE_CLAIMS: [&str; 5] = ["im", "imAdmin", "nodeAdmin", "library", "sip"];
@@ -47,7 +47,7 @@ impl Authenticator {
             key.map(|key| Maker::Key(key.name().to_owned())),
             operator.map(|it| Maker::Operator { name: it.name, since_s: it.since_s }),
         ];
-        let with_signer = url_makers(&claims.token).with(Maker::Key(claims.key.clone()));
+        let with_signer = claimed_makers(&claims.token).with(Maker::Key(claims.key.clone()));
         sources.into_iter().flatten().fold(with_signer, Provenance::with)
     }
 
@@ -114,10 +114,17 @@ pub fn with_url_makers(mut token: Token, makers: &Provenance) -> Token {
     token
 }
 
-fn url_makers(token: &Token) -> Provenance {
-    let text = token.other.get(URL_MAKERS_CLAIM).and_then(|claim| claim.as_str());
-    let text = text.filter(|text| text.len() <= URL_MAKERS_BYTES_MAX);
-    text.and_then(provenance_from_text).unwrap_or_default()
+/// The makers that a token names without proof, which count beside its signer. Those of its voucher
+/// are among them, because a new seed or a move to another meeting voids the voucher's MAC.
+fn claimed_makers(token: &Token) -> Provenance {
+    let read = |name: &str| {
+        let text = token.other.get(name)?.as_str()?.split('.').next()?;
+        (text.len() <= CLAIMED_MAKERS_BYTES_MAX).then(|| provenance_from_text(text)).flatten()
+    };
+    [URL_MAKERS_CLAIM, VOUCHER_CLAIM]
+        .into_iter()
+        .filter_map(read)
+        .fold(Provenance::default(), Provenance::and)
 }
 
 /// What a voucher is bound to, so that it is worthless in a token for anything else. A refresh, and
