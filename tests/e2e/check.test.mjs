@@ -77,8 +77,11 @@ test("a defect is refused by check and by a new node, and is critical on a node 
   const node = await StoaNode.start({ config: "[chat]" });
   t.after(() => node.stop());
   writeFileSync(join(node.data, "stoa.toml"), all);
-  assert.equal(stoa("check", ...node.args.slice(1)).status, 78);
+  const check = (...flags) => stoa("check", ...flags, ...node.args.slice(1)).status;
+  assert.deepEqual([check(), check("--reload")], [78, 78]);
   await node.killAndStartAgain();
+  // The systemd unit reloads only after this check.
+  assert.deepEqual([check(), check("--reload")], [78, 0]);
   const { stdout, status } = stoa("cluster", "status", "--url", node.http);
   for (const [, cause] of defects) assert.match(stdout, cause);
   assert.equal(status, 3);

@@ -214,6 +214,15 @@ mod tests {
     }
 
     #[test]
+    fn callbacks_in_the_file_of_keys_are_refused() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let guard = "[[callbacks.before]]\nurl = 'https://example.org'\nkinds = ['play']";
+        std::fs::write(&file, format!("[keys]\nbackend = '{GOOD}'\n{guard}")).unwrap();
+        let config = read(&format!("keys_file = '{}'", file.path().display()));
+        assert!(crate::defects::find(&config).concat().contains("[callbacks] is not read"));
+    }
+
+    #[test]
     fn a_key_that_viewers_share_with_encoders_only_plays() {
         let mut config = read(&format!("live.push.keys = ['{GOOD}']\nlive.play.keys = ['{GOOD}']"));
         assert_eq!(config.open_access(), [super::SHARED_STREAM_KEY]);

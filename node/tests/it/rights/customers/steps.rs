@@ -53,6 +53,7 @@ pub(super) enum Step {
     RotateApplicationSeed,
     AddOperator,
     DemoteOperator,
+    DisableOperator,
     RemoveOperator,
     LogOutGuest,
     DisableGuest,
@@ -72,7 +73,7 @@ pub(super) const STEPS: &[Step] = {
         LimitKey, LiftLimit, RevokeKey, RevokeKey,
         AddFileKey, AddFileKey, ChangeFileKey, RemoveFileKey, ReplaceEdgeKey, Restart,
         RotateClusterSeed, RotateApplicationSeed,
-        AddOperator, AddOperator, AddOperator, DemoteOperator, RemoveOperator,
+        AddOperator, AddOperator, AddOperator, DemoteOperator, DisableOperator, RemoveOperator,
         LogOutGuest, DisableGuest,
         Suspend, Suspend, Resume, Delete,
     ]
@@ -144,6 +145,7 @@ impl Cluster {
             Step::RotateApplicationSeed => self.rotate_seed(node, false).await,
             Step::AddOperator => self.add_operator(node).await,
             Step::DemoteOperator => self.take_rights(node, Some("viewer")).await,
+            Step::DisableOperator => self.disable_operator(node).await,
             Step::RemoveOperator => self.take_rights(node, None).await,
             Step::LogOutGuest => self.revoke_guest(node, false).await,
             Step::DisableGuest => self.revoke_guest(node, true).await,
@@ -355,14 +357,29 @@ impl Cluster {
         Some(format!("{name} becomes an admin"))
     }
 
-    async fn take_rights(&mut self, node: &Node, role: Option<&'static str>) -> Option<String> {
+    /// An operator who has made something in its present span.
+    fn pick_making_operator(&mut self) -> Option<usize> {
         let has_made = |at: &usize| {
             let span = self.model.operators[*at].span;
             self.is_tied(|tie| tie == Tie::Operator { operator: *at, span })
         };
         let makers = Vec::from_iter((0..self.model.operators.len()).filter(has_made));
-        let operator = *makers.choose(&mut self.rng)?;
+        makers.choose(&mut self.rng).copied()
+    }
 
+    /// It is enabled again at once, and must not get its credentials back.
+    async fn disable_operator(&mut self, node: &Node) -> Option<String> {
+        let operator = self.pick_making_operator()?;
+        let path = format!("/v1/operators/{}", operator_name(operator));
+        for is_disabled in [true, false] {
+            node.operator().patch(&path, json!({ "disabled": is_disabled })).ok().await;
+        }
+        self.model.operators[operator].span += 1;
+        Some(format!("{} is disabled, and enabled again", operator_name(operator)))
+    }
+
+    async fn take_rights(&mut self, node: &Node, role: Option<&'static str>) -> Option<String> {
+        let operator = self.pick_making_operator()?;
         let path = format!("/v1/operators/{}", operator_name(operator));
         match role {
             Some(role) => node.operator().patch(&path, json!({ "role": role })).ok().await,
