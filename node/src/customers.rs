@@ -48,7 +48,8 @@ pub(crate) enum Key {
     Rotate {
         /// The key's name.
         name: String,
-        /// Seconds for which the old secret works too.
+        /// Seconds for which the old secret works too. The tokens and invite links that it has
+        /// signed end then.
         #[arg(long, default_value_t = 86_400)]
         overlap: u64,
         #[command(flatten)]
