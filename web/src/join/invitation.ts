@@ -8,15 +8,15 @@ export function fragmentToken(hash: string): string | undefined {
 
 /**
  * The token with which this tab was invited into `room`. It moves from the address bar, where screen shares show it,
- * to session storage, where it survives a reload.
+ * to session storage, where it survives a reload. `stays` says whether it is left in the address too.
  */
-export function invitationToken(room: string | undefined): string | undefined {
+export function invitationToken(room: string | undefined, stays: (token: string) => boolean): string | undefined {
   const key = `invitation.${room ?? ""}`;
   const token = fragmentToken(location.hash);
   if (token === undefined) return keptForTab(key);
 
   // Without storage, the token stays in the address.
-  if (keepForTab(key, token)) history.replaceState(history.state, "", location.pathname + location.search);
+  if (keepForTab(key, token) && !stays(token)) history.replaceState(history.state, "", location.pathname + location.search);
   return token;
 }
 

@@ -15,6 +15,7 @@ import { emptyState } from "../design/empty_state";
 import { t as common } from "../words/common";
 import { t } from "../words/lobby";
 import type { Guest } from "./guests";
+import { staysInAddress } from "./guests_link";
 import { invitationToken } from "./invitation";
 import { noteTitle, opened, titles } from "./owned_room";
 import { Preview, type Brought } from "./preview";
@@ -154,7 +155,7 @@ function joinParts(options: Options, preview: Preview) {
   const token = h("textarea", { attrs: { name: "token", dir: "ltr", rows: "3", spellcheck: "false", autocomplete: "off", placeholder: "eyJ…" } });
   const tokenField = h("details", { class: "join-token" }, h("summary", { text: t("forDevelopers") }), field(t("token"), token));
   tokenField.hidden = true;
-  token.value = link === undefined ? (invitationToken(options.room) ?? "") : "";
+  token.value = link === undefined ? (invitationToken(options.room, staysInAddress) ?? "") : "";
   noteTitle(tokenClaims(token.value));
   // A token opens one room.
   room.readOnly = token.value !== "";
