@@ -1,1 +1,0 @@
-import{a,b,c}from"./part-BWKW4Q2M.js";import"./part-AV5KUFBL.js";import"./part-R4P7MWWH.js";import"./part-PQESDSP4.js";import"./part-PBE4OPS7.js";export{a as conversationOf,c as returnIfOver,b as showConversation};
