@@ -52,6 +52,24 @@ scenario("a recording of a few frames plays to its end", shared, async ({ later 
   const { id } = await library().upload(await film("blink.mp4", { seconds: 0.1, video: "testsrc2=s=160x90:r=30", audio: "sine=r=48000" }));
   const page = await visit(later, element(`asset="${id}" token="${(await library().play(id)).token}" autoplay muted`));
   await page.hears("ended");
+
+  // Without an MP4, it plays by HLS.
+  await library().ask("PUT", `/v1/assets/${id}/encryption`, {});
+  await page.reload();
+  await page.hears("ended");
+});
+
+scenario("a viewer who seeks with a revoked token is told at once", shared, async ({ later }) => {
+  const { id } = await library().upload(await film("long.mp4", { seconds: 1_800, video: "color=s=64x36:r=1/4", audio: null, more: ["-g", "1"] }));
+  const { token } = await library().ask("GET", `/v1/assets/${id}/play?viewer=ada`);
+  const page = await visit(later, element(`asset="${id}" token="${token}" autoplay muted`));
+  await page.hears("timeupdate");
+
+  await library().ask("DELETE", "/v1/library/viewers/ada/urls");
+  await page.player(({ video }) => (video.currentTime = 1_500));
+  assert.equal((await page.hears("error")).reason, "forbidden");
+  const segments = await page.evaluate(() => performance.getEntriesByType("resource").filter(({ name }) => name.includes(".m4s")).map(({ name }) => name));
+  assert.ok(segments.length - new Set(segments).size < 3, "a refused segment is asked for again and again");
 });
 
 scenario("a viewer chooses quality, speed and subtitles, seeks by thumbnails and keys, and goes on where they left", shared, async ({ later }) => {

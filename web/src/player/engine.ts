@@ -3,7 +3,7 @@
 import type Hls from "hls.js";
 import { h } from "../core/dom";
 import { signed } from "../watch/place";
-import { errorOf, isSameButSigned, PlayerError, resigned, type Source } from "./source";
+import { errorOf, isBrief, isSameButSigned, PlayerError, resigned, type Source } from "./source";
 
 const HLS_TYPE = "application/vnd.apple.mpegurl";
 /** Seconds that were seen and are kept. */
@@ -60,7 +60,7 @@ export async function attach(video: HTMLVideoElement, source: Source, options: E
   return natively(video, source, source.mp4, options);
 }
 
-function byScript(HlsClass: typeof Hls, video: HTMLVideoElement, { isLive, licence, subtitles }: Source, url: string, { start, signal, changed, failed }: EngineOptions): Engine {
+function byScript(HlsClass: typeof Hls, video: HTMLVideoElement, { isLive, duration, licence, subtitles }: Source, url: string, { start, signal, changed, failed }: EngineOptions): Engine {
   const { origin, search } = new URL(url);
   let renewed: string | undefined;
   const current = (asked: string): string => {
@@ -94,11 +94,26 @@ function byScript(HlsClass: typeof Hls, video: HTMLVideoElement, { isLive, licen
     if (!isSameButSigned(text, known) && !signal.aborted) changed();
   };
 
+  // hls.js tries a refused segment for 15 s. A viewer who has nothing left to watch is told at once.
+  const checkSignature = async (): Promise<void> => {
+    const asked = current(url);
+    const status = await fetch(asked, { signal, cache: "reload" }).then((response) => response.status, () => 0);
+    const isStalled = video.readyState < HTMLMediaElement.HAVE_FUTURE_DATA;
+    if (status === 403 && isStalled && asked === current(url)) failed(new PlayerError("forbidden"));
+  };
+
+  if (isBrief(duration)) {
+    hls.on(HlsClass.Events.FRAG_BUFFERED, (_, { frag }) => {
+      if (frag.endList) hls.trigger(HlsClass.Events.BUFFER_EOS, { type: frag.elementaryStreams.video ? "video" : "audio" });
+    });
+  }
+
   const { ErrorDetails, ErrorTypes } = HlsClass;
   // A recovery from these loads nothing, so no further error would follow.
   const lacksCodec = [ErrorDetails.MANIFEST_INCOMPATIBLE_CODECS_ERROR, ErrorDetails.BUFFER_INCOMPATIBLE_CODECS_ERROR, ErrorDetails.BUFFER_ADD_CODEC_ERROR];
   hls.on(HlsClass.Events.ERROR, (_, { fatal, type, details, response }) => {
     if (response?.code === 404 && !isLive && playlist !== undefined) void checkPlaylist(playlist);
+    if (response?.code === 403 && !isLive && !fatal) void checkSignature();
     if (!fatal) return;
     if (type === ErrorTypes.NETWORK_ERROR) return failed(errorOf(response?.code ?? 0, absence(isLive)));
     if (type !== ErrorTypes.MEDIA_ERROR || lacksCodec.includes(details)) return failed(new PlayerError("unsupported"));

@@ -37,8 +37,15 @@ export class PlayerError extends Error {
   }
 }
 
-/** A shorter asset is played as a file: through hls.js, Chromium waits for ever on under 0.2 s of audio. */
-const HLS_SECONDS_MIN = 1;
+const BRIEF_SECONDS = 1;
+
+/**
+ * Whether an asset is played as a file, or else is told where it ends. hls.js does not signal the end of one under
+ * 0.2 s, for which Chromium then waits for ever.
+ */
+export function isBrief(duration: number | undefined): boolean {
+  return (duration ?? Infinity) < BRIEF_SECONDS;
+}
 
 type Urls = Partial<Record<"name" | "hls" | "mp4" | "cover" | "sprites" | "chapters" | "licence", string>> & {
   duration?: number;
@@ -62,7 +69,6 @@ export async function assetSource(server: URL, asset: string, token: string, sig
   if (!response?.ok) throw errorOf(response?.status ?? 0, "notFound");
   const urls = (await response.json()) as Urls;
   const absolute = (url: string | undefined) => url && new URL(url, server).href;
-  const isBrief = (urls.duration ?? Infinity) < HLS_SECONDS_MIN;
   const tracks = urls.tracks ?? [];
   const nameOf = (language: string) => {
     const track = tracks.find((track) => track.role === "subtitles" && track.language === language);
@@ -72,7 +78,7 @@ export async function assetSource(server: URL, asset: string, token: string, sig
     name: urls.name ?? "",
     isLive: false,
     duration: urls.duration,
-    hls: isBrief && urls.mp4 ? undefined : absolute(urls.hls),
+    hls: isBrief(urls.duration) && urls.mp4 ? undefined : absolute(urls.hls),
     mp4: absolute(urls.mp4),
     cover: absolute(urls.cover),
     sprites: absolute(urls.sprites),
