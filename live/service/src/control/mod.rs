@@ -98,7 +98,8 @@ impl StreamControl {
 
         // Without the rule no ban covers recordings, so there is nothing to switch off.
         let can_cover = self.log.level().has(Rule::BansCoverRecordings);
-        let covers_recordings = terms.covers_recordings.or(is_new_stream_ban.then_some(can_cover));
+        let by_default = is_new_stream_ban.then_some(can_cover);
+        let covers_recordings = terms.covers_recordings.or(by_default);
         let command = match covers_recordings.filter(|covers| *covers || can_cover) {
             Some(covers_recordings) => StreamBanCommand::BanStream {
                 stream: target.stream,
