@@ -15,6 +15,7 @@ import { joinToken, token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { endMix, goLive } from "../live/kit/egress.mjs";
 import { passOn } from "../live/kit/stream.mjs";
+import { backEnd } from "../live/kit/switching.mjs";
 
 const ENABLED = { ...EAGER, ...OPEN_STREAMS, STOA_LIBRARY__RECORDINGS__ENABLED: "true" };
 const DAYS = 3;
@@ -344,7 +345,7 @@ scenario("time shift leaves out a recording while its asset is protected, and pl
   assert.deepEqual([await statuses(), (await fetch(playlist)).status], [[403, 403], 403], "a ban");
   const asset = path.split("/").at(-1);
   for (const [input, body] of [["rerun", { assets: [asset] }], ["failover", { slate: { asset } }]]) {
-    const onAir = await library.send("PUT", `/v1/streams/${stream}-again/${input}`, body);
+    const onAir = await backEnd(shared.node).send("PUT", `/v1/streams/${stream}-again/${input}`, body);
     assert.match(onAir.body.detail ?? `the ${input} is accepted`, /has a ban/);
   }
   await client.ask("DELETE", ban);
