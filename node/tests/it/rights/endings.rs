@@ -6,7 +6,6 @@ use serde_json::{Value, json};
 
 use super::{exchanges::sign_in, sequences::string, telephone::Carrier, validate};
 use crate::{
-    applications::keys::Key,
     chat::support::{column, refresh},
     files::upload,
     harness::{
@@ -549,17 +548,20 @@ fn the_token_that_a_successor_has_signed_ends_when_the_limited_key_is_revoked() 
 }
 
 #[test]
-fn a_new_seed_brings_back_no_token_that_came_from_a_revoked_key() {
+fn a_new_seed_brings_back_no_token_that_came_from_a_key_which_has_left_the_file() {
     simulate(async |world| {
         let site = Site::start(world).await;
-        let key = Key::create(&site.node, json!({ "name": "web", "cluster": true })).await;
-        let login = log_in(&key.backend(&site.node), "bob", "phone").await;
+        // It sorts last, so another key signs the owner's token.
+        let mut with_key = site.config.clone();
+        with_key["keys"]["web"] = API_SECRET.into();
+        site.node.reload(with_key).await;
+        let login = log_in(&site.back_end("web"), "bob", "phone").await;
         let bob = site.bearer(&login["accessToken"]);
         let room = string(&bob.post("/v1/owned-rooms", json!({})).ok().await["room"]);
         let token = site.owners_token(&bob, &room, "").await.token().unwrap();
         assert_eq!(validate(&site.node, &token).await, 200);
 
-        site.revoke("web").await;
+        site.node.reload(site.config.clone()).await;
         site.node.operator().post("/v1/cluster/rotate-seed", json!({})).ok().await;
         assert_eq!(validate(&site.node, &token).await, 401);
     });
