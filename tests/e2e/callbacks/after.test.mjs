@@ -3,7 +3,8 @@
 import { strict as assert } from "node:assert";
 
 import { Backend, UNLIMITED, configure, status, subscription } from "../../harness/callbacks.mjs";
-import { Chatter, backendToken, enroll, ok, privately, text, words } from "../../harness/chat.mjs";
+import { Chatter, backendToken, chatToken, enroll, newCmid, ok, privately, text, words } from "../../harness/chat.mjs";
+import { download, upload } from "../../harness/files.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { until } from "../../harness/wait.mjs";
 
@@ -60,6 +61,18 @@ scenario("a back end is told of messages, their changes, receipts and relations,
     "message_edited", "reaction_changed", "pin_changed", "message_recalled", "message_deleted", "friend_removed", "user_blocked", "user_unblocked",
   ]);
   assert.deepEqual([events[0].previous, events[3].peer, events[5].context, events[9].reaction, events[9].user], [undefined, ada.user, undefined, "👍", bob.user]);
+});
+
+// Signing a link reads a row. Under a second lock on the rows, a commit in between would stop the node for good.
+scenario("events carry working links to files while further messages are stored", shared, async ({ later }) => {
+  const { node, backend, ada, bob } = await setUp(later);
+  const { content } = await upload(node, chatToken({ sub: ada.user }), Buffer.from("minutes"));
+  const write = async () => {
+    for (let count = 0; count < 100; count += 1) await ada.ask({ send: { user: bob.user, cmid: newCmid(), content } });
+  };
+  await Promise.all([write(), write(), write(), write()]);
+  await until("all events", () => backend.events.length >= 400);
+  assert.equal(`${(await download(node, backend.events.at(-1).message.content.file.file.url)).bytes}`, "minutes");
 });
 
 scenario("an event that always fails holds up its own conversation and address only, and survives a crash", shared, async ({ later }) => {
