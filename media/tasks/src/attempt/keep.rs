@@ -259,7 +259,7 @@ impl StepResults {
         added_files(&mut self.effects, asset).for_each(|file| file.sources.push(id.clone()));
     }
 
-    /// Warns if a file that the step read, and that had the asset's times, falls short of the
+    /// Warns if a file that the task named, and that had the asset's times, falls short of the
     /// asset's current `record`: the recording has grown, which also sets the new files apart;
     /// or it may still grow; or renditions lack the asset's video or audio.
     fn note_shortfall(
@@ -558,9 +558,9 @@ pub(super) async fn step_results(
         results.set_cover(&asset);
     }
 
-    if input.timeline == Timeline::Asset
+    if input.is_named_file
+        && input.timeline == Timeline::Asset
         && let Ok(record) = attempt.tasks.parts.library.record(&asset).await
-        && (input.is_named_file || is_unfinished_recording(&record.asset))
     {
         results.note_shortfall(&record, &step.step, input, info);
     }
@@ -595,7 +595,7 @@ pub(super) async fn check_complete(
         && is_unfinished_recording(&attempt.tasks.parts.library.record(asset).await?.asset)
     {
         let cause = "the recording is not complete, and the results would lack the rest; \
-                     restart the task after asset_ready";
+                     start a task on the asset after asset_ready";
         return Err(Fault::new(FaultKind::InvalidParameter, cause));
     }
     Ok(())
