@@ -32,8 +32,6 @@ import { Softphone } from "../../harness/phone/softphone.mjs";
 import { amplitude } from "../../harness/phone/sound.mjs";
 import { PythonParticipant } from "../../harness/puppet.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
-import { Signal } from "../../harness/signal.mjs";
-import { joinToken } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 
 const ADA = "+15550111";
@@ -434,19 +432,6 @@ scenario("a rule's egress records its call, and needs a key that may record", sh
   await later(await Carrier.listen()).call(node, ADA, await numberOfRoom(node, other, { rule: { roomConfig } }));
   await until("the finding", async () => (await findingsNamed(node, "egressNotStarted")).join().includes(other));
   await roomsOf(node).deleteRoom(other);
-});
-
-extended("a call into a room with only encrypted audio is refused", shared, async ({ room, later }) => {
-  const { node } = shared;
-  const number = await numberOfRoom(node, room);
-  const speaker = later(await Signal.open(node, await joinToken(room, "speaker")));
-  await speaker.told("join");
-  speaker.say({ case: "addTrack", value: { cid: "voice", type: 0, source: 2, encryption: 1 } });
-  await speaker.told("trackPublished");
-
-  const call = await later(await Carrier.listen()).call(node, ADA, number);
-  assert.equal((await call.response()).status, 488);
-  assert.match((await endOfCallTo(node, number)).cause, /encrypted end to end/);
 });
 
 extended("the health reports a trunk whose PINs are locked", shared, async ({ room, later }) => {

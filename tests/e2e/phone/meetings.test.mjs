@@ -10,7 +10,7 @@ import { backendToken, chatToken, ok, rest } from "../../harness/chat.mjs";
 import { Cluster } from "../../harness/cluster.mjs";
 import { Person } from "../../harness/messages-page.mjs";
 import { ROOT } from "../../harness/node.mjs";
-import { callList, roomsOf, SIP_SECTION, sipOf } from "../../harness/phone/api.mjs";
+import { callList, endOfCallTo, numberOfRoom, roomsOf, SIP_SECTION, sipOf } from "../../harness/phone/api.mjs";
 import { Carrier } from "../../harness/phone/carrier.mjs";
 import { PythonParticipant } from "../../harness/puppet.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
@@ -145,6 +145,16 @@ extended("in a meeting, only hosts and back ends call a telephone's methods", sh
   });
   assert.deepEqual(await response.json(), { payload: "{}" });
   await call.gets("BYE");
+});
+
+extended("a call into a room with only encrypted audio is refused", shared, async ({ room, later }) => {
+  const { node, chromium } = shared;
+  const number = await numberOfRoom(node, room);
+  later(await chromium.join(node, room, "ana", { publish: ["microphone"], e2ee: "our secret" }));
+
+  const call = await later(await Carrier.listen()).call(node, "+15550155", number);
+  assert.equal((await call.response()).status, 488);
+  assert.match((await endOfCallTo(node, number)).cause, /encrypted end to end/);
 });
 
 extended("a PIN of one node works at another, and a guest makes none", {}, async ({ room, later }) => {
