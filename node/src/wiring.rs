@@ -57,18 +57,17 @@ const CLOSE_WITHIN: Duration = Duration::from_secs(3);
 /// # Errors
 /// A port is taken, or the system refuses threads or sockets.
 pub(crate) async fn serve(mut config: Config, host: Host) -> anyhow::Result<()> {
-    let addresses = prepare_host(&mut config)?;
+    let ips = prepare_host(&mut config)?;
     let Host { mut signals, connections, recorder, simulation, exit_deadline } = host;
     let hangups = signal(SignalKind::hangup())?;
     let index = im_search::Index::default();
-    let started = start_log(&config, &addresses, &index, simulation, &mut signals).await?;
+    let started = start_log(&config, &ips, &index, simulation, &mut signals).await?;
     let Some(StartedLog { cluster, log, join, dispatcher }) = started else { return Ok(()) };
     let _traces = platform_traces::Exporter::start(&config.otlp, &config.program, log.node().0)?;
     let shared = SharedSettings::start(&mut config, &log).await?;
     let webhooks = start_webhooks(&config, &shared, &log).await?;
     let (store, _startup) = start_store(&config, &shared, &cluster, &log, &join).await?;
-    let media =
-        Media::start(&config, &addresses, &cluster, &log, &store, &shared, &webhooks).await?;
+    let media = Media::start(&config, &ips, &cluster, &log, &store, &shared, &webhooks).await?;
     let Media { live, shards, gauges, requests, routes, tcp, mut control, threads, .. } = media;
     let process = start_process(&config, &shared, &requests, &cluster)?;
     let metrics = Metrics::new(recorder, &shards, &gauges, &cluster, &process, &config.data);
@@ -76,7 +75,7 @@ pub(crate) async fn serve(mut config: Config, host: Host) -> anyhow::Result<()> 
     let (reloads, reload_requests) = mpsc::channel(1);
     let mut api = gateway_config(&config, &shared, &live, reloads, connections);
     let tls = crate::tls::start(&config, &log, cluster.mesh()).await?;
-    let turn = turn::start(&config, &addresses, routes, tcp, clock(&log), &tls, &mut api).await?;
+    let turn = turn::start(&config, &ips, routes, tcp, clock(&log), &tls, &mut api).await?;
     let gateway = Gateway::new(api, requests, log.clone(), clock(&log));
     let (gateway, phone) = phone::start(&config, &shared, &tls, media.phone_links, gateway).await?;
     let indexer = SearchIndexer::start(&config, &log, &index)?;
@@ -91,7 +90,7 @@ pub(crate) async fn serve(mut config: Config, host: Host) -> anyhow::Result<()> 
     let (gateway, meetings) = with_meetings(gateway, &shared, &chat, &live, &library);
     let (gateway, usage) = with_applications(gateway, &shared, &live, &library);
     let operators = OperatorService::start(&config.operators, gateway.state(), title_of)?;
-    let listener = listen(&config, &addresses, &tls, &live, &metrics).await?;
+    let listener = listen(&config, &ips, &tls, &live, &metrics).await?;
     let probe = metrics.probe(live.registry(), &config)?;
     let admin = start_admin(&config, &shared, &cluster, log, &store, &process, probe, upkeep)?;
     let routes = metrics.router(webhooks.clone(), live.registry(), Arc::clone(&admin));
