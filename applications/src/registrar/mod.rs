@@ -25,7 +25,7 @@ use proto::{
 use state_machine::{
     State, api_key_table::ApiKeyTable, application_table::ApplicationTable,
     applications::APPLICATIONS_MAX, dates::month_of, operator_table::OperatorTable,
-    withdrawals::WithdrawnKeys,
+    withdrawal_table::WithdrawnKeys,
 };
 
 use crate::{

@@ -27,8 +27,8 @@ use crate::{
     State, Transaction,
     application_table::{self, Application, ApplicationTable, announcement_period},
     dates::month_of,
+    mix_room::is_mix_room,
     outbox,
-    rooms::is_mix_room,
     usage::MINUTE_MS,
     usage_table::{self, Amounts, Meter, Period},
 };

@@ -20,7 +20,7 @@ use crate::{
     Table, Transaction,
     api_key_table::Seed,
     dates::{day_of, month_of},
-    withdrawals,
+    withdrawal_table,
 };
 
 /// The tag of the domain.
@@ -77,7 +77,7 @@ pub struct Application {
     /// It has a row of its own, because the encoding of this one is released.
     #[serde(skip)]
     pub administration: Administration,
-    /// Whether its section and all its keys have left the files. [`withdrawals`] has the row.
+    /// Whether its section and all its keys have left the files. [`withdrawal_table`] has the row.
     #[serde(skip)]
     pub is_withdrawn: bool,
 }
@@ -146,7 +146,7 @@ impl ApplicationTable {
             let name = application.name.clone();
             let administration = ADMINISTRATION.get(rows, name.as_str().as_bytes());
             application.administration = administration.unwrap_or_default();
-            application.is_withdrawn = withdrawals::has_application(rows, &name);
+            application.is_withdrawn = withdrawal_table::has_application(rows, &name);
             (name, Arc::new(application))
         };
         Self(Arc::new(APPLICATIONS.list(rows, &[], usize::MAX).into_iter().map(complete).collect()))

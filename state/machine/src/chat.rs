@@ -25,7 +25,7 @@ use crate::{
     application_table::ApplicationTable,
     endings::{self, Thing},
     jobs::{self, JobKind, JobPolicy, Jobs},
-    withdrawals::restore::report,
+    restore::report,
 };
 
 /// Accounts, relations, groups and conversations.

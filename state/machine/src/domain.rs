@@ -79,6 +79,10 @@ pub trait Domain: 'static {
     /// Removes a thing of this domain whose maker has ended. It is called for those of all domains.
     fn follow_ending(_tx: &mut Transaction<'_>, _thing: &Thing) {}
 
+    /// Follows a thing that has been paused or resumed, because a key behind it is
+    /// [withdrawn](crate::withdrawals) or back.
+    fn follow_pause(_tx: &mut Transaction<'_>, _thing: &Thing) {}
+
     /// Removes a part of what the domain holds of people whose accounts are deleted, and whose
     /// messages are empty. It is called again with what it returns, at first with nothing, until it
     /// returns `None`. Any call may be repeated.

@@ -31,9 +31,8 @@ use proto::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Domain, Growth, State, Table, Tick, Transaction, Unreadable, key, standing_table,
-    table::encode,
-    withdrawals::{self, restore::report},
+    Domain, Growth, State, Table, Tick, Transaction, Unreadable, key, table::encode,
+    withdrawal_table,
 };
 
 /// Most makers of one thing. A further one takes the place of the earliest.
@@ -140,15 +139,6 @@ impl Domain for Endings {
             tx.wake_leader();
         }
         Ok(())
-    }
-
-    fn shows_withdrawals(key: &[u8]) -> bool {
-        standing_table::is_standing_row(key)
-    }
-
-    fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
-        let count = standing_table::repeat_endings(tx, later);
-        report("revoked invite links and removed participants stay so", count)
     }
 
     fn due(tick: &Tick<'_>) -> Vec<ContinueEndings> {
@@ -383,7 +373,7 @@ fn set_provenance(tx: &mut Transaction<'_>, thing: &Thing, provenance: Provenanc
     before.0.iter().for_each(|maker| MADE.remove(tx, &row_of(maker)));
     after.0.iter().for_each(|maker| MADE.put(tx, &row_of(maker), thing));
     PROVENANCES.put_or_remove(tx, &name, &after);
-    withdrawals::follow_makers(tx, thing, &after);
+    withdrawal_table::follow_makers(tx, thing, &after);
 }
 
 /// Ends all that a maker has made. An operator is named with the beginning of its span.

@@ -24,10 +24,10 @@ use crate::{
     jobs::{self, JOBS_OF_KIND_MAX, JobKind, JobPolicy, Jobs},
     makers::{INGRESS_MAKERS, INGRESSES_TAG},
     outbox,
+    restore::report,
     rooms::{RoomDomainEvent, Rooms},
     snapshot::{self, INGRESS},
     standings::Derivation,
-    withdrawals::restore::report,
 };
 
 /// Ingresses whose access expires in one tick at most.
@@ -106,6 +106,12 @@ impl Domain for Ingresses {
     fn follow_ending(tx: &mut Transaction<'_>, thing: &Thing) {
         if let Thing::Ingress(id) = thing {
             delete_all(tx, vec![id.clone()]);
+        }
+    }
+
+    fn follow_pause(tx: &mut Transaction<'_>, thing: &Thing) {
+        if let Thing::Ingress(id) = thing {
+            announce_pause_or_resume(tx, id);
         }
     }
 
@@ -283,7 +289,7 @@ pub fn end_with_makers(tx: &mut Transaction<'_>, meeting: &RoomName) {
 }
 
 /// Tells the nodes that an ingress is paused or resumed, and puts a paused one out of its room.
-pub(crate) fn announce_pause_or_resume(tx: &mut Transaction<'_>, id: &IngressId) {
+fn announce_pause_or_resume(tx: &mut Transaction<'_>, id: &IngressId) {
     let Some(ingress) = tx.state().ingresses.ingress(id).cloned() else { return };
     if let IngressState::Live { participant } = &ingress.state
         && tx.state().withdrawn_keys.has_paused_ingress(id)

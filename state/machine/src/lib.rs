@@ -11,7 +11,8 @@
 //! Codemap:
 //! - The machine: `domain` the trait and the command encoding; `machine` dispatch by tag;
 //!   `transaction`; `table` typed rows; `snapshot` the state kept in memory; `growth` what a full
-//!   disk refuses; `field_length` and `dates` helpers; `testing` a replica for tests.
+//!   disk refuses; `restore` what an older backup takes from a later one; `field_length` and
+//!   `dates` helpers; `testing` a replica for tests.
 //! - The domains: `rooms`, `chat`, `egress`, `ingress`, `jobs`, `outbox`, `blobs`, `usage`,
 //!   `path_claims`, `endings` with the `withdrawals`, `api_keys`, and `applications` with their
 //!   `application_limits`, `reservations` and `application_sweep`.
@@ -57,12 +58,14 @@ pub mod losses;
 mod machine;
 pub mod makers;
 pub mod meeting;
+pub mod mix_room;
 pub mod moved_participants;
 pub mod operator_table;
 pub mod outbox;
 pub mod owned_room_table;
 pub mod path_claims;
 pub mod reservations;
+pub mod restore;
 pub mod rooms;
 mod shown_room;
 pub mod snapshot;
@@ -74,6 +77,7 @@ mod transaction;
 pub mod usage;
 pub mod usage_table;
 pub mod web_push;
+pub mod withdrawal_table;
 pub mod withdrawals;
 
 pub use state_rooms::RestoreError;

@@ -155,6 +155,7 @@ pub struct Registration {
     /// [`Domain::follow_loss`].
     pub follow_loss: fn(&mut Transaction<'_>, &Loss),
     pub(crate) follow_ending: fn(&mut Transaction<'_>, &Thing),
+    pub(crate) follow_pause: fn(&mut Transaction<'_>, &Thing),
     /// [`Domain::erase`].
     pub erase: Eraser,
     pub(crate) sweep: fn(&mut Transaction<'_>, &mut Sweep<'_>),
@@ -184,6 +185,7 @@ impl Registration {
             follow_egress: D::follow_egress,
             follow_loss: D::follow_loss,
             follow_ending: D::follow_ending,
+            follow_pause: D::follow_pause,
             erase: D::erase,
             sweep: D::sweep,
             shows_withdrawals: D::shows_withdrawals,

@@ -22,8 +22,6 @@ use crate::{
     snapshot::{self, MEMBER, REVOKED, ROOM, ROOM_HEAD},
 };
 
-/// What the names of the mixes' rooms begin with. The rest is random, so that no client guesses it.
-pub const MIX_ROOM_PREFIX: &str = "stoa-mix-";
 /// Rooms closed in one tick at most, so that a flood of expiries does not hold up calls.
 const EXPIRIES_MAX: usize = 64;
 
@@ -301,12 +299,6 @@ fn is_stale_expiry(tx: &Transaction<'_>, command: &RoomCommand) -> bool {
     matches!(command.action, RoomAction::Expire)
         && tx.level.has(Rule::BreakoutsStayOpen)
         && tx.state().admissions.keeps_open(&command.room, &tx.state().rooms, tx.at, tx.level)
-}
-
-/// Whether a room has the name of a mix's.
-#[must_use]
-pub fn is_mix_room(room: &RoomName) -> bool {
-    room.as_str().starts_with(MIX_ROOM_PREFIX)
 }
 
 /// Announces a domain's event about a room: to its participants as a data message with the topic

@@ -27,7 +27,7 @@ use crate::{
     owned_room_table::OwnedRoomTable,
     standing_table::StandingTable,
     table,
-    withdrawals::WithdrawnKeys,
+    withdrawal_table::WithdrawnKeys,
 };
 
 /// Row of [`Position`].

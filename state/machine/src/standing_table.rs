@@ -420,12 +420,13 @@ fn save(tx: &mut Transaction<'_>, standing: Standing) {
 }
 
 /// Whether a row is a standing.
-pub(crate) fn is_standing_row(row: &[u8]) -> bool {
+#[must_use]
+pub fn is_standing_row(row: &[u8]) -> bool {
     row.starts_with(&STANDINGS.prefix())
 }
 
 /// Records the endings that a later backup has and these rows lack, and returns their number.
-pub(crate) fn repeat_endings(tx: &mut Transaction<'_>, later: &dyn View) -> usize {
+pub fn repeat_endings(tx: &mut Transaction<'_>, later: &dyn View) -> usize {
     let mut count = 0;
     for standing in STANDINGS.list(later, &[], usize::MAX) {
         let Standing { meeting, identity, ended_at, revoked, .. } = standing;

@@ -5,7 +5,7 @@ use std::io;
 use cluster_raft::Restoring;
 use proto::store::{Batch, Memory, View};
 use state_chat_services::erasures::{self, erase_again};
-use state_machine::{Registry, withdrawals::restore};
+use state_machine::{Registry, restore};
 
 use super::{
     catalog::{Catalog, OwnFile},

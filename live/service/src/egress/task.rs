@@ -22,7 +22,7 @@ use proto::{
 };
 use rooms_control::{Scene, TapRequest};
 use sfu_shard::api::{TapBurst, TapId};
-use state_machine::rooms::is_mix_room;
+use state_machine::mix_room::is_mix_room;
 use state_streams::mixes;
 use tokio::{
     sync::{mpsc, watch},

@@ -27,6 +27,7 @@ use proto::{
     id::{Identity, RoomName},
     level::{Level, Rule},
     room::{self, LeaveReason, Reject, event::EventKind, model::NAME_BYTES_MAX},
+    store::View,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -36,6 +37,7 @@ use state_machine::{
     chat::{self, ChatChange},
     hosting::{MeetingRules, forget_given_names, save_phase, save_rules},
     outbox, owned_room_table,
+    restore::report,
     rooms::{RoomDomainEvent, Rooms},
     standing_table,
 };
@@ -231,6 +233,15 @@ impl Domain for Admissions {
         if tx.level.has(Rule::VerifiedNames) {
             accounts::follow_chat(tx, change.events);
         }
+    }
+
+    fn shows_withdrawals(key: &[u8]) -> bool {
+        standing_table::is_standing_row(key)
+    }
+
+    fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+        let count = standing_table::repeat_endings(tx, later);
+        report("revoked invite links and removed participants stay so", count)
     }
 
     fn due(tick: &Tick<'_>) -> Vec<AdmissionCommand> {

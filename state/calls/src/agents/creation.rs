@@ -9,8 +9,8 @@ use proto::{
 use state_machine::{
     State, Transaction,
     agent_table::{self, ID_COUNT},
+    mix_room::is_mix_room,
     outbox::mix,
-    rooms::is_mix_room,
 };
 
 use super::{

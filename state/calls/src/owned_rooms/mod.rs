@@ -33,8 +33,9 @@ use state_machine::{
     chat::ChatChange,
     endings::{self, Thing},
     hosting::{self, MeetingRules},
-    owned_room_table, standing_table,
-    withdrawals::restore::report,
+    owned_room_table,
+    restore::report,
+    standing_table,
 };
 pub use state_machine::{
     owned_room_table::{OwnerPolicy, Ownership, ROOMS_OF_ACCOUNT_MAX},

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use state_machine::{
     Table, Transaction,
     endings::{self, Thing},
-    key, withdrawals,
+    key, withdrawal_table,
 };
 
 use super::{
@@ -80,7 +80,7 @@ impl RecordingLink {
     pub fn holds(&self, rows: &dyn View, policy: OwnerPolicy, now: LogTime) -> bool {
         self.limits.expires_at.is_none_or(|end| now < end)
             && may_own(rows, policy, &self.owner)
-            && !withdrawals::is_suspended(rows, &Thing::RecordingLink(self.recording.clone()))
+            && !withdrawal_table::is_suspended(rows, &Thing::RecordingLink(self.recording.clone()))
     }
 }
 

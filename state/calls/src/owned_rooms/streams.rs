@@ -21,7 +21,7 @@ use state_machine::{
     Table, Transaction,
     application_sweep::Sweep,
     endings::{self, Thing},
-    key, owned_room_table, withdrawals,
+    key, owned_room_table, withdrawal_table,
 };
 
 use super::{
@@ -150,10 +150,10 @@ pub fn stream(rows: &dyn View, name: &str) -> Option<OwnedStream> {
 #[must_use]
 pub fn open_stream(rows: &dyn View, policy: OwnerPolicy, name: &str) -> Option<OwnedStream> {
     let mut own = stream(rows, name).filter(|stream| may_own(rows, policy, &stream.owner))?;
-    if withdrawals::is_suspended(rows, &Thing::StreamKey(own.stream.clone())) {
+    if withdrawal_table::is_suspended(rows, &Thing::StreamKey(own.stream.clone())) {
         own.key = None;
     }
-    if withdrawals::is_suspended(rows, &Thing::StreamLink(own.stream.clone())) {
+    if withdrawal_table::is_suspended(rows, &Thing::StreamLink(own.stream.clone())) {
         own.link = None;
     }
     Some(own)

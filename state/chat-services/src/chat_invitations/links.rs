@@ -22,7 +22,7 @@ use state_machine::{
     Table, Transaction,
     chat::ChatChange,
     endings::{self, Thing},
-    key, withdrawals,
+    key, withdrawal_table,
 };
 
 use super::ChatInvitations;
@@ -85,7 +85,7 @@ pub fn maker(rows: &dyn View, group: &GroupId) -> Option<UserId> {
 #[must_use]
 pub fn group_of(rows: &dyn View, code: &str, now: LogTime) -> Option<GroupId> {
     let group = GROUPS.get(rows, &key(&[code]))?;
-    if withdrawals::is_suspended(rows, &Thing::GroupLink(group.clone())) {
+    if withdrawal_table::is_suspended(rows, &Thing::GroupLink(group.clone())) {
         return None;
     }
     of_group(rows, &group, None, now).ok()?.map(|_| group)

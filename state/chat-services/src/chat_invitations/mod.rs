@@ -22,7 +22,7 @@ use state_machine::{
     application_sweep::Sweep,
     chat::{ChatChange, apply_once},
     endings::Thing,
-    withdrawals::restore::report,
+    restore::report,
 };
 
 /// A change of a call or a link.

@@ -17,7 +17,7 @@ use state_machine::{
     jobs::{self, JobPolicy, Jobs},
     key,
     web_push::Subscription,
-    withdrawals,
+    withdrawal_table,
 };
 
 use super::{Dispatch, Push, PushEvent, id_key, progress, settings};
@@ -171,7 +171,7 @@ pub fn live_target(rows: &dyn View, id: &TargetId, now: LogTime) -> Option<Targe
     let login = || ChatRows(rows).login(&id.user, &id.device);
     let is_live = || login().is_some_and(|login| login.expires_at > now);
     let target = target(rows, id).filter(|target| !target.has_login || is_live());
-    target.filter(|_| !withdrawals::is_suspended(rows, &id.thing()))
+    target.filter(|_| !withdrawal_table::is_suspended(rows, &id.thing()))
 }
 
 /// A user's targets, by device.

@@ -17,8 +17,8 @@ use serde::{Deserialize, Serialize};
 use state_machine::{
     Domain, Growth, Table, Transaction,
     endings::{self, Thing},
-    withdrawals,
-    withdrawals::restore::report,
+    restore::report,
+    withdrawal_table,
 };
 
 /// Most tokens. Spent ones stay until their room is needed, so that a refusal can say why.
@@ -293,7 +293,7 @@ pub fn check(rows: &dyn View, now: LogTime, claim: &Claim) -> Result<Option<Node
     let Some(digest) = claim.token else { return Ok(earlier) };
     match TOKENS.get(rows, &digest.id).filter(|token| token.digest == digest) {
         None => Err(Reject::Unknown),
-        Some(_) if withdrawals::is_suspended(rows, &Thing::JoinToken(digest.id)) => {
+        Some(_) if withdrawal_table::is_suspended(rows, &Thing::JoinToken(digest.id)) => {
             Err(Reject::Unknown)
         }
         Some(token) if token.uses_left == Some(0) && earlier.is_none() => Err(Reject::Used),

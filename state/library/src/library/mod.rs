@@ -45,7 +45,7 @@ use state_machine::{
     blobs::{BlobCommand, Blobs},
     losses::Loss,
     reservations::{self, UploadKey},
-    withdrawals::restore::report,
+    restore::report,
 };
 
 pub(crate) use self::events::record_event;

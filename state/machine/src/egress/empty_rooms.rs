@@ -13,7 +13,7 @@ use proto::{
 };
 
 use super::Egresses;
-use crate::{Table, Tick, Transaction, rooms::is_mix_room};
+use crate::{Table, Tick, Transaction, mix_room::is_mix_room};
 
 /// The open rooms that were last emptied by a node that failed or stopped, by name.
 const CUT_OFF: Table<()> = Table::of::<Egresses>(5);

@@ -119,6 +119,12 @@ impl Domain for Jobs {
         Ok(before.map(Box::new))
     }
 
+    fn follow_pause(tx: &mut Transaction<'_>, thing: &Thing) {
+        if let Thing::Job { kind, name } = thing {
+            tx.emit::<Self>(vec![JobId { kind: kind.clone(), name: name.clone() }]);
+        }
+    }
+
     fn follow_ending(tx: &mut Transaction<'_>, thing: &Thing) {
         if let Thing::Job { kind, name } = thing {
             write(tx, JobId { kind: kind.clone(), name: name.clone() }, None);

@@ -1,37 +1,18 @@
-//! The API keys and applications that have left the files of all nodes.
-//!
-//! Deleting a line withdraws a right, as a revocation or a suspension does. But the line may be
-//! missing by mistake, for any length of time. So a withdrawal deletes nothing, and is lifted when
-//! the line returns. Only a revocation deletes what a key has made.
-//!
-//! | subject | while it is withdrawn | it is lifted |
-//! |---|---|---|
-//! | an API key | what came from it is refused or paused, and its egresses stop | when it returns unchanged |
-//! | an application | it is suspended | when its section or one of its keys returns |
-//!
-//! Credentials ask [`Provenance::has_ended`] or [`is_suspended`], running work asks
-//! [`WithdrawnKeys::has_paused`], and an application's names ask [`Application::is_active`].
-
-pub mod restore;
+//! The rows of [withdrawn](crate::withdrawals) API keys and applications, and their copy in memory.
 
 use alloc::{collections::BTreeMap, string::String, sync::Arc, vec, vec::Vec};
 
 use proto::{
     id::{ApplicationName, IngressId},
-    level::Rule,
     store::View,
 };
 use serde::{Deserialize, Serialize};
 use state_rooms::shared::SharedSet;
 
 use crate::{
-    State, Table, Transaction,
-    api_key_table::{ApiKeyTable, Fingerprint},
-    application_table::{self, Application},
-    applications::Applications,
+    Table, Transaction,
+    api_key_table::Fingerprint,
     endings::{self, Endings, Maker, Provenance, Thing},
-    ingress::{self, UrlJob},
-    jobs::{JobId, JobKind as _, Jobs},
     table::encode,
 };
 
@@ -127,18 +108,6 @@ impl WithdrawnKeys {
     pub fn has_paused_ingress(&self, id: &IngressId) -> bool {
         self.has_paused(|| Thing::Ingress(id.clone()))
     }
-
-    /// The same for a job. The pull of an ingress's URL pauses with that ingress.
-    #[must_use]
-    pub fn has_paused_job(&self, id: &JobId) -> bool {
-        self.has_paused(|| {
-            if id.kind == UrlJob::KIND {
-                Thing::Ingress(id.name.as_str().into())
-            } else {
-                id.thing()
-            }
-        })
-    }
 }
 
 /// Whether a thing must not be used, because an API key behind it is withdrawn.
@@ -157,11 +126,6 @@ fn has_row(rows: &dyn View, subject: &Subject) -> bool {
     WITHDRAWALS.get(rows, &encode(subject)).is_some()
 }
 
-/// Whether an application had left the files before the level rose, and is not withdrawn yet.
-pub(crate) fn is_due(state: &State) -> bool {
-    state.applications.all().any(|own| own.is_withdrawn != has_left(state, own))
-}
-
 /// Pauses or resumes a thing whose makers have changed, or are withdrawn or back.
 pub(crate) fn follow_makers(tx: &mut Transaction<'_>, thing: &Thing, makers: &Provenance) {
     let withdrawn = &tx.state().withdrawn_keys;
@@ -177,38 +141,11 @@ pub(crate) fn follow_makers(tx: &mut Transaction<'_>, thing: &Thing, makers: &Pr
         paused.remove(&encode(thing));
     }
 
-    if let Thing::Ingress(id) = thing {
-        ingress::announce_pause_or_resume(tx, id);
-    } else if let Thing::Job { kind, name } = thing {
-        tx.emit::<Jobs>(vec![JobId { kind: kind.clone(), name: name.clone() }]);
-    }
+    tx.domains.iter().for_each(|domain| (domain.follow_pause)(tx, thing));
 }
 
-/// Follows a command that may have changed which keys the cluster has. `before` has the keys as
-/// they were.
-pub(crate) fn follow_keys(tx: &mut Transaction<'_>, before: &ApiKeyTable) {
-    if !tx.level.has(Rule::RemovalWithdraws) {
-        return;
-    }
-    let after = tx.state().api_keys.clone();
-    let is_known = |name: &str| after.get(name).is_some() || after.is_in_files(name);
-
-    let withdrawn = Arc::clone(&tx.state().withdrawn_keys.by_name);
-    for (name, row) in withdrawn.iter() {
-        if after.get(name).is_some() || after.fingerprints(name).any(|own| row.is_lifted_by(own)) {
-            set_key(tx, name, None);
-        }
-    }
-
-    for name in before.nodes().values().flat_map(|node| node.keys.keys()) {
-        if !is_known(name) && !tx.state().withdrawn_keys.contains(name) {
-            withdraw_key(tx, name, before.fingerprints(name).collect());
-        }
-    }
-    follow_applications(tx);
-}
-
-fn withdraw_key(tx: &mut Transaction<'_>, name: &str, fingerprints: Vec<Fingerprint>) {
+/// Withdraws a key, whose fingerprints the nodes last reported so.
+pub(crate) fn withdraw_key(tx: &mut Transaction<'_>, name: &str, fingerprints: Vec<Fingerprint>) {
     let maker = Maker::Key(name.into());
     // An egress shows a call to the outside, and cannot pause. What it has recorded is kept.
     endings::end_egresses_of(tx, &maker);
@@ -217,6 +154,11 @@ fn withdraw_key(tx: &mut Transaction<'_>, name: &str, fingerprints: Vec<Fingerpr
     let subject = Subject::Key(name.into());
     set_key(tx, name, Some(Withdrawal { subject, fingerprints, has_things }));
     tx.emit::<Endings>(vec![()]);
+}
+
+/// Lifts the withdrawal of a key.
+pub(crate) fn lift_key(tx: &mut Transaction<'_>, name: &str) {
+    set_key(tx, name, None);
 }
 
 fn set_key(tx: &mut Transaction<'_>, name: &str, row: Option<Withdrawal>) {
@@ -235,40 +177,18 @@ fn set_key(tx: &mut Transaction<'_>, name: &str, row: Option<Withdrawal>) {
     }
 }
 
-/// Follows a command that may have changed which applications have left the files.
-pub(crate) fn follow_applications(tx: &mut Transaction<'_>) {
-    if !tx.level.has(Rule::RemovalWithdraws) {
-        return;
+/// Stores whether an application is withdrawn.
+pub(crate) fn set_application(
+    tx: &mut Transaction<'_>,
+    name: &ApplicationName,
+    is_withdrawn: bool,
+) {
+    let subject = Subject::Application(name.clone());
+    let key = encode(&subject);
+    if is_withdrawn {
+        let row = Withdrawal { subject, fingerprints: Vec::new(), has_things: false };
+        WITHDRAWALS.put(tx, &key, &row);
+    } else {
+        WITHDRAWALS.remove(tx, &key);
     }
-    let applications = tx.state().applications.clone();
-    for application in applications.all() {
-        let is_withdrawn = has_left(tx.state(), application);
-        if is_withdrawn == application.is_withdrawn {
-            continue;
-        }
-
-        let subject = Subject::Application(application.name.clone());
-        let key = encode(&subject);
-        if is_withdrawn {
-            let row = Withdrawal { subject, fingerprints: Vec::new(), has_things: false };
-            WITHDRAWALS.put(tx, &key, &row);
-        } else {
-            WITHDRAWALS.remove(tx, &key);
-        }
-        application_table::put(tx, Application { is_withdrawn, ..application.clone() });
-        tx.emit::<Applications>(vec![()]);
-        tx.wake_leader();
-    }
-}
-
-/// Whether the leader lacks an application's section, and no node accepts any of its keys. A
-/// deleted application is shut out by its state.
-fn has_left(state: &State, application: &Application) -> bool {
-    let keys = &state.api_keys;
-    let is_accepted = |name: &str| {
-        keys.get(name).map_or_else(|| keys.is_in_files(name), |stored| stored.secrets.is_some())
-    };
-    !application.administration.state.is_final()
-        && !keys.nodes().is_empty()
-        && application.has_ended(is_accepted)
 }

@@ -26,8 +26,8 @@ use state_machine::{
     applications::{ApplicationChange, ApplicationCommand, Applications},
     chat::{self, Chat},
     ingress::Ingresses,
+    restore,
     testing::Replica,
-    withdrawals::restore,
 };
 use state_operators::operators::{self, Change, OperatorCommand, Operators, Role};
 use state_registry::DOMAINS;

@@ -27,7 +27,7 @@ use state_machine::{
     Domain, Growth, State, Table, Tick, Transaction,
     application_limits::Demand,
     application_sweep::Sweep,
-    rooms::{MIX_ROOM_PREFIX, is_mix_room},
+    mix_room::{MIX_ROOM_PREFIX, is_mix_room},
 };
 
 use self::steps::Step;

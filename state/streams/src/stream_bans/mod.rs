@@ -19,7 +19,7 @@ use proto::{
 use serde::{Deserialize, Serialize};
 use state_machine::{
     Domain, Growth, Table, Tick, Transaction, application_sweep::Sweep, check_length, ingress, key,
-    withdrawals::restore::report,
+    restore::report,
 };
 
 use crate::stream_sessions::{self, EndReason};

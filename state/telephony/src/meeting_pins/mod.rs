@@ -20,8 +20,9 @@ use serde::{Deserialize, Serialize};
 use state_machine::{
     Domain, Growth, Table, Transaction, application_sweep,
     endings::{self, Thing},
-    key, withdrawals,
-    withdrawals::restore::report,
+    key,
+    restore::report,
+    withdrawal_table,
 };
 
 use crate::trunks::PinDigest;
@@ -159,7 +160,7 @@ pub fn find(rows: &dyn View, digest: &PinDigest) -> Option<MeetingPin> {
 /// Whether the PIN with this digest came from an API key that is withdrawn.
 #[must_use]
 pub fn is_suspended(rows: &dyn View, digest: &PinDigest) -> bool {
-    withdrawals::is_suspended(rows, &Thing::MeetingPin(*digest))
+    withdrawal_table::is_suspended(rows, &Thing::MeetingPin(*digest))
 }
 
 /// The PIN that a host has made last.
