@@ -125,7 +125,8 @@ impl Model {
         match step {
             Step::Link(hours) => {
                 let since_s = hours.map(|hours| self.now_s - hours * HOUR_S);
-                let spec = since_s.map_or(json!({}), |at_s| json!({ "recordedSince": at_s }));
+                let spec =
+                    since_s.map_or_else(|| json!({}), |at_s| json!({ "recordedSince": at_s }));
                 let links: Value = self.back_end.post(&format!("{path}/links"), spec).ok().await;
                 let query = string(&links["watchUrl"]).split_once('?').unwrap().1.to_owned();
                 self.links.push(Link { query, since_s: since_s.unwrap_or(self.now_s) });
