@@ -27,6 +27,7 @@ import { CallDevices } from "./devices";
 import { guardCall } from "./leaving/guard";
 import { askToLeave } from "./leaving/ask";
 import type { Meeting } from "./meeting/start";
+import { onMissingTrack } from "./missing_tracks";
 import { displayName, maySend, snapshot } from "./snapshot";
 import { CallView, type Kept } from "./view";
 import { wayBack } from "./way_back";
@@ -162,6 +163,7 @@ function startCall(room: Room, newestTicket: () => Ticket, request: JoinRequest,
   view.render(look());
 
   room.engine.on("tokenRefreshed", redraw);
+  onMissingTrack(room, () => view.toasts.say(t("tracksMissing")));
 
   // Sound and pictures do not wait for the rest of a meeting.
   withWords(import("./meeting/start")).then(

@@ -17,6 +17,7 @@ export const words: Translation<typeof en> = {
   reconnecting: "جارٍ إعادة الاتصال…",
   turnOnAudio: "تشغيل الصوت",
   stillInMain: "أنت في الغرفة الرئيسية. الميكروفون والكاميرا متوقفان.",
+  tracksMissing: "لا يصلك صوت بعض المشاركين في هذه المكالمة أو صورتهم.",
   onlyWatching: "يمكنك المشاهدة والاستماع هنا دون إرسال شيء.",
   notLoaded: "تعذّر تحميل جزء من الصفحة. أعد تحميلها.",
   microphone: "الميكروفون",

@@ -17,6 +17,7 @@ export const words: Translation<typeof en> = {
   reconnecting: "Verbindung wird wiederhergestellt …",
   turnOnAudio: "Ton einschalten",
   stillInMain: "Sie sind im Hauptraum. Mikrofon und Kamera sind aus.",
+  tracksMissing: "Sie empfangen in diesem Anruf nicht von allen Ton oder Bild.",
   onlyWatching: "Sie können hier zusehen und zuhören, aber nichts senden.",
   notLoaded: "Ein Teil der Seite wurde nicht geladen. Laden Sie die Seite neu.",
   microphone: "Mikrofon",

@@ -14,6 +14,7 @@ export const en = {
   reconnecting: "Reconnecting…",
   turnOnAudio: "Turn on audio",
   stillInMain: "You are in the main room. Your microphone and camera are off.",
+  tracksMissing: "You do not get the sound or picture of everybody in this call.",
   onlyWatching: "You can watch and listen here, but send nothing.",
   notLoaded: "A part of the page did not load. Reload the page.",
   microphone: "Microphone",

@@ -17,6 +17,7 @@ export const words: Translation<typeof en> = {
   reconnecting: "Reconectando…",
   turnOnAudio: "Activar el sonido",
   stillInMain: "Estás en la sala principal. Tu micrófono y tu cámara están apagados.",
+  tracksMissing: "No recibes el sonido o la imagen de todos en esta llamada.",
   onlyWatching: "Aquí puedes ver y escuchar, pero no enviar nada.",
   notLoaded: "Una parte de la página no se cargó. Recarga la página.",
   microphone: "Micrófono",

@@ -17,6 +17,7 @@ export const words: Translation<typeof en> = {
   reconnecting: "正在重新连接…",
   turnOnAudio: "开启声音",
   stillInMain: "你在主房间，麦克风和摄像头已关闭。",
+  tracksMissing: "你无法收到此通话中部分成员的声音或画面。",
   onlyWatching: "你可以观看和收听，但不能发送音视频。",
   notLoaded: "页面有一部分未能加载，请刷新页面。",
   microphone: "麦克风",
