@@ -1,1 +1,0 @@
-import{a,b,c,d}from"./part-DKCTMUFM.js";import"./part-AV5KUFBL.js";import"./part-PBE4OPS7.js";export{a as CAMERA_RESOLUTION,b as openBoth,c as openCamera,d as openMicrophone};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./part-QFMGYBV7.js";import"./part-AV5KUFBL.js";import"./part-P3KMPO5B.js";import"./part-PQESDSP4.js";import"./part-PBE4OPS7.js";export{a as conversationOf,c as returnIfOver,b as showConversation};

@@ -1,1 +1,0 @@
-import{a,b,c}from"./part-GIOBL5ZI.js";import"./part-BMNQIYR3.js";import"./part-AV5KUFBL.js";import"./part-PQESDSP4.js";import"./part-PBE4OPS7.js";export{a as conversationOf,c as returnIfOver,b as showConversation};
