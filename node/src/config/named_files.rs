@@ -80,7 +80,7 @@ mod tests {
         for key in KEYS {
             let mut values = to_value(Config::default()).unwrap();
             *values.pointer_mut(&pointer(key)).expect(key) = file.to_str().into();
-            let config: Config = crate::config::reader::read(&values).ok().expect(key);
+            let config: Config = crate::config::reader::read(&values).expect(key);
 
             let [before, same, after] = ["leaked", "leaked", "new"].map(|text| {
                 fs::write(&file, text).unwrap();
