@@ -372,7 +372,7 @@ scenario("time shift leaves out a recording while its asset is protected, and pl
   assert.deepEqual((await Promise.all(downloads)).map(({ status }) => status), [404, 404], "and the back end's downloads");
 });
 
-extended("a recording that goes on after it was watermarked is closed to viewers", shared, async ({ room: stream, later }) => {
+extended("a recording gets no renditions or sprites that it would lose by going on", shared, async ({ room: stream, later }) => {
   const library = new LibraryClient(shared.node);
   const { start, stop } = await recorder(shared.node);
   await start(stream, { names: "{streamId}_a" });
@@ -382,12 +382,15 @@ extended("a recording that goes on after it was watermarked is closed to viewers
   const { id } = await until("the first piece", async () => (await assetsOf(shared.node, stream))[0]);
   const [file] = (await fileIds(library, id)).original;
   const parameters = { renditions: [{ height: 90, speed: "fastest" }], picture: { watermarks: [{ text: "Course" }] } };
-  assert.equal((await library.task({ input: { file }, steps: [{ kind: "adaptive", parameters }] })).state, "done");
+  const steps = [{ kind: "adaptive", parameters }, { kind: "sprites" }, { kind: "snapshots", parameters: { at: [0] } }];
+  const [renditions, sprites, snapshots] = (await library.task({ input: { file }, steps })).steps;
+  for (const { fault } of [renditions, sprites]) assert.match(`${fault?.message}`, /the recording is not complete/);
+  assert.match(`${snapshots.warnings}`, /lack the rest/);
 
   await growing(shared.node, `${stream}_b`);
   await stop(stream);
-  assert.match((await library.prepared(id)).publication.fault.message, /the recording went on/);
-  assert.equal((await library.send("GET", `/v1/assets/${id}/play`)).status, 409);
+  await library.prepared(id);
+  assert.equal((await library.task({ input: { asset: id }, steps })).state, "done");
 });
 
 extended("the recording of a room is an asset with the room's name", shared, async ({ room }) => {
