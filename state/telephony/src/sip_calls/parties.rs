@@ -36,10 +36,10 @@ const JOINS_WITHIN: Duration = Duration::from_mins(1);
 /// What carriers show for a withheld number: ANONYMOUS, RESTRICTED, UNAVAILABLE, BLOCKED and
 /// UNKNOWN on a keypad.
 const WITHHELD: [&str; 5] = ["266696687", "7378742833", "86282452253", "2562533", "8656696"];
-/// The last digits that two forms of a number share. A national number has up to about ten, and
-/// fewer than seven are an extension.
-const SHARED_DIGITS_MIN: usize = 7;
-const SHARED_DIGITS_MAX: usize = 10;
+/// The digits of a national number. Fewer are an extension.
+const NATIONAL_DIGITS_MIN: usize = 7;
+/// The digits of a country code (E.164 section 6.2.1).
+const COUNTRY_DIGITS_MAX: usize = 3;
 
 /// By main room.
 const PARTIES: Table<MeetingParties> = Table::of::<SipCalls>(3);
@@ -140,13 +140,21 @@ pub fn parties_of_other_forms(
     of_meeting(rows, meeting).into_iter().rev().filter(is_other_form).collect()
 }
 
-/// Whether two numbers differ only in their prefixes, as 030 123456 and +49 30 123456 do. No node
+/// Whether one number is the other behind a country code, as +49 30 123456 is 030 123456. No node
 /// knows the country of a trunk, so it cannot convert one into the other.
 fn ends_alike(one: &PhoneNumber, other: &PhoneNumber) -> bool {
     let [one, other] = [one, other].map(|number| number.as_str().trim_start_matches('0'));
-    let shared = one.len().min(other.len()).min(SHARED_DIGITS_MAX);
-    let mut digits = one.bytes().rev().zip(other.bytes().rev()).take(shared);
-    shared >= SHARED_DIGITS_MIN && digits.all(|(left, right)| left == right)
+    is_national_form(one, other) || is_national_form(other, one)
+}
+
+/// Both numbers are without their leading zeros.
+fn is_national_form(national: &str, full: &str) -> bool {
+    // Italy keeps the zero behind its code.
+    let is_code = |code: &str| code.trim_end_matches('0').len() <= COUNTRY_DIGITS_MAX;
+    // The countries of +7 dial an 8 where others dial a zero.
+    let behind_eight = national.strip_prefix('8').filter(|digits| digits.len() == 10);
+    (national.len() >= NATIONAL_DIGITS_MIN && full.strip_suffix(national).is_some_and(is_code))
+        || behind_eight.is_some_and(|digits| full.strip_prefix('7') == Some(digits))
 }
 
 /// Keeps a decision with the number that has the identity now, and returns that number's other
