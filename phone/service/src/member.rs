@@ -224,10 +224,15 @@ impl PhoneCall {
             .any(|(_, track)| track.kind == MediaKind::Audio && track.encryption == 0)
     }
 
-    /// Whether the others publish audio, all of it encrypted end to end.
+    /// Whether the others publish audio, all of it encrypted end to end. A telephone that may only
+    /// speak misses nothing, and is still heard.
     pub(crate) fn has_only_encrypted_audio(&self) -> bool {
         let Some(Member { room, identity, .. }) = &self.member else { return false };
         let state = self.phone.log.state();
+        if state.rooms.participant(room, identity).is_some_and(|me| !me.permission.can_subscribe) {
+            return false;
+        }
+
         let others = state.rooms.participants(room).filter(|who| who.identity != *identity);
         let tracks = others.flat_map(|who| who.publications.values());
         let mut audio = tracks.filter(|track| track.kind == MediaKind::Audio).peekable();
