@@ -187,7 +187,9 @@ impl Timeline {
             MediaKind::Video => (self.video, &mut self.audio),
         };
         if let (Some(track), Some(other)) = (track, other)
-            && track.before_jump.is_some_and(|(former, _)| other.left_clock == Some(former))
+            && let Some((former, _)) = track.before_jump
+            && other.left_clock == Some(former)
+            && other.clock != former
             && track.first_stamp.0.abs_diff(other.first_stamp.0) <= TOLERANCE_US
             && (1..=OVERHANG_US_MAX).contains(&(track.clock.0 - other.clock.0))
         {

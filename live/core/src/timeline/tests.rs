@@ -85,6 +85,16 @@ fn a_step_back_in_the_first_second_is_a_jump() {
 }
 
 #[test]
+fn one_wrong_timestamp_in_each_track_is_no_common_jump() {
+    let mut timeline = Timeline::new(Time(0));
+    play(&mut timeline, 0, 4_000);
+    place(&mut timeline, AUDIO, 0);
+    play(&mut timeline, 4_000, 2_000);
+    place(&mut timeline, VIDEO, 0);
+    assert_eq!(play(&mut timeline, 6_000, 1_000), [6_960; 2]);
+}
+
+#[test]
 fn tracks_are_in_sync_after_an_unmarked_advertisement_in_which_one_is_longer() {
     for (shorter, longer) in [(VIDEO, AUDIO), (AUDIO, VIDEO)] {
         let mut timeline = begun();
