@@ -277,6 +277,20 @@ extended("a pull counts as the primary encoder", shared, async ({ room, later })
   await until("the viewer to be told the end", () => !viewer.isConnected);
 });
 
+extended("a slate leaves the air when its asset is withdrawn", shared, async ({ room, later }) => {
+  const slate = await greenSlate();
+  await library().ask("PUT", path(room), { slate });
+  const encoder = later(new Encoder(shared.node, room, "red"));
+  await isLive(shared.node, room);
+  const viewer = later(new Screen(flv(room)));
+  await viewer.shows("red");
+  await encoder.fail("SIGKILL");
+  await viewer.shows("green");
+
+  await library().ask("DELETE", `/v1/assets/${slate.asset}`);
+  await until("the viewer to be told the end", () => !viewer.isConnected);
+});
+
 extended("a slate whose asset is deleted is a fault of the stream", shared, async ({ room, later }) => {
   const slate = await greenSlate();
   await library().ask("PUT", path(room), { slate });

@@ -25,8 +25,14 @@ pub(super) struct SlateKeeper {
     format: Option<Format>,
     making: Option<AbortOnDropHandle<Result<Arc<Slate>, Fault>>>,
     /// The slate; while one of another size is made, the former.
-    ready: Option<Arc<Slate>>,
+    ready: Option<ReadySlate>,
     fault: Option<Fault>,
+}
+
+struct ReadySlate {
+    slate: Arc<Slate>,
+    /// Ends when its source is banned, blocked, unpublished or deleted.
+    withdrawal: AbortOnDropHandle<Fault>,
 }
 
 impl SlateKeeper {
@@ -60,19 +66,21 @@ impl SlateKeeper {
             self.making = None;
             match made.unwrap_or_else(|error| Err(Fault::new(FaultKind::WorkerDied, error))) {
                 Ok(slate) => {
-                    self.ready = Some(slate);
+                    self.ready = self.watch(spec, slate);
                     self.fault = None;
                 }
-                Err(fault) => {
-                    metrics::counter!("stoa_live_slate_failures_total").increment(1);
-                    self.fault = Some(fault);
-                    self.make(spec, RETRY_AFTER);
-                }
+                Err(fault) => self.fail(spec, fault),
             }
         }
 
+        if let Some(ended) = self.ready.as_mut().and_then(|it| (&mut it.withdrawal).now_or_never())
+        {
+            self.ready = None;
+            self.fail(spec, ended.unwrap_or_else(|error| Fault::new(FaultKind::WorkerDied, error)));
+        }
+
         match &self.ready {
-            Some(slate) => SlateSupply::Ready(Arc::clone(slate)),
+            Some(ready) => SlateSupply::Ready(Arc::clone(&ready.slate)),
             None if self.making.is_some() && self.fault.is_none() => SlateSupply::Coming,
             None => SlateSupply::Missing,
         }
@@ -96,6 +104,20 @@ impl SlateKeeper {
 
         let is_fresh = self.latest.is_some_and(|(_, since)| now - since < SETTLES_WITHIN);
         if is_fresh && is_resized(self.format, format) { self.format } else { format }
+    }
+
+    /// Begins to watch the source of a new slate.
+    fn watch(&self, spec: Option<&Spec>, slate: Arc<Slate>) -> Option<ReadySlate> {
+        let (scope, source) = (spec?.scope.clone(), self.source.clone()?);
+        let slates = Arc::clone(&self.slates);
+        let withdrawal = spawn::task(async move { slates.withdrawal(&scope, &source).await });
+        Some(ReadySlate { slate, withdrawal: AbortOnDropHandle::new(withdrawal) })
+    }
+
+    fn fail(&mut self, spec: Option<&Spec>, fault: Fault) {
+        metrics::counter!("stoa_live_slate_failures_total").increment(1);
+        self.fault = Some(fault);
+        self.make(spec, RETRY_AFTER);
     }
 
     /// Begins to make the slate after a pause, if one is wanted.

@@ -3,6 +3,7 @@
 use std::{
     collections::BTreeMap,
     sync::{Arc, Weak},
+    time::Duration,
 };
 
 use bytes::Bytes;
@@ -21,7 +22,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     media::MediaKind,
 };
-use tokio::{fs, sync::Semaphore};
+use tokio::{fs, sync::Semaphore, time::sleep};
 use tokio_util::sync::CancellationToken;
 
 use super::model::SlateSource;
@@ -32,6 +33,8 @@ const SOURCE_BYTES_MAX: u64 = 1 << 30;
 const ENCODINGS_MAX: usize = 2;
 /// A node that holds so many bytes of slates makes no more.
 const HELD_BYTES_MAX: usize = 512 << 20;
+/// How often the source of a slate that is in use is looked up again.
+const CHECK_EVERY: Duration = Duration::from_secs(2);
 /// The header of an IVF file, and that of each frame, which begins with the frame's size.
 const IVF_HEADER_BYTES: usize = 32;
 const IVF_FRAME_HEADER_BYTES: usize = 12;
@@ -92,6 +95,25 @@ impl Slates {
         let slate = Arc::new(self.encode(&key.0, format).await?);
         self.held.lock().insert(key, Arc::downgrade(&slate));
         Ok(slate)
+    }
+
+    /// Waits until viewers may no longer see a source, and says why. A log that cannot be read
+    /// withdraws nothing, because an outage is what a slate is for.
+    pub(super) async fn withdrawal(&self, scope: &Scope, source: &SlateSource) -> Fault {
+        loop {
+            sleep(CHECK_EVERY).await;
+            if let Err(error) = self.find(scope, source).await
+                && matches!(
+                    error.code,
+                    ErrorCode::AssetNotFound
+                        | ErrorCode::FileNotFound
+                        | ErrorCode::AssetWithheld
+                        | ErrorCode::MalformedRequest
+                )
+            {
+                return error.into();
+            }
+        }
     }
 
     async fn find(&self, scope: &Scope, source: &SlateSource) -> Result<StoredFile, NodeError> {
