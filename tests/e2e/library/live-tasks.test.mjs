@@ -287,7 +287,7 @@ scenario("another node takes a live task over after kill -9, and the dead node's
   }, WITHIN_MS);
 });
 
-extended("a task fails if it was cut off while it read a URL that then no longer answers", {}, async ({ room, later }) => {
+extended("a task that was cut off while it read a URL warns that it starts over, and fails if the URL no longer answers", {}, async ({ room, later }) => {
   const other = later(await otherServer());
   await film("vanishing.flv", { seconds: 120, size: "160x90" });
   const node = await StoaNode.start({ env: { ...EAGER, ...LOCAL_URLS } });
@@ -295,6 +295,11 @@ extended("a task fails if it was cut off while it read a URL that then no longer
   const library = new LibraryClient(node);
   const task = await library.ask("POST", `/v1/streams/${room}/tasks`, { url: `${other.url}/vanishing.flv?length`, record: {} });
   await becomes(library, task, "the task to read", ({ state }) => state === "running");
+
+  await node.end("SIGKILL");
+  await node.spawn();
+  const isWarned = ({ state, warnings }) => state === "running" && /read again from its start/.test(warnings);
+  await becomes(library, task, "the task to warn", isWarned);
 
   await node.end("SIGKILL");
   await other.close();

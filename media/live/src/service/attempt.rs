@@ -231,6 +231,7 @@ impl Run<'_> {
         let mut reconnects = Reconnects::default();
         // Only the lost node knew whether the source at a URL had more.
         let mut is_cut_short = self.was_reading && matches!(source, Source::Url { .. });
+        let mut starts_over = has_begun && matches!(source, Source::Url { .. });
         loop {
             let reader = match self.stop.run_until_cancelled(source.open(self.node, patience)).await
             {
@@ -246,6 +247,9 @@ impl Run<'_> {
                 }
             };
             is_cut_short = false;
+            if std::mem::take(&mut starts_over) {
+                self.notes.offer(Note::StartedOver);
+            }
             self.notes.offer(Note::Reading(true));
             let opened_at = Instant::now();
             let Some(end) = Box::pin(self.read(reader, outputs, recorders)).await? else {

@@ -87,6 +87,7 @@ impl Journal<'_> {
                 self.progress.is_reading = is_reading;
                 self.progress.began.get_or_insert(self.progress.now);
             }
+            Note::StartedOver => self.progress.has_started_over = true,
             Note::Tracks { video, audio } => {
                 self.progress.has_video |= video;
                 self.progress.has_audio |= audio;

@@ -22,6 +22,8 @@ const SEAL: &str = "live task";
 const FINDINGS_MAX: usize = 100;
 /// The files that a task lists, and the pieces.
 const FILES_MAX: usize = 100;
+const STARTED_OVER: &str = "the task's node was lost or restarted: a file or a finished playlist \
+                            is read again from its start, and a live source has a gap";
 
 /// A task on a live stream, named by its id.
 pub(crate) struct LiveJob;
@@ -152,6 +154,7 @@ impl Spec {
             transcript: self.captions.as_ref().map(|_| progress.transcript.clone()),
             pieces: progress.pieces.clone(),
             reviewed: self.review_every.map(|_| progress.reviewed.clone().unwrap_or_default()),
+            warnings: progress.has_started_over.then(|| STARTED_OVER.into()).into_iter().collect(),
             fault: progress.fault.clone(),
             finished_at: progress.finished_at,
             ..self.task.clone()
@@ -162,6 +165,7 @@ impl Spec {
 /// How far a task is. Times in seconds count from its creation.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent, and stored by name")]
 pub(crate) struct Progress {
     /// That of the attempt which saved it.
     pub(crate) epoch: u64,
@@ -169,6 +173,9 @@ pub(crate) struct Progress {
     pub(crate) is_reading: bool,
     /// When the stream was first read.
     pub(crate) began: Option<f64>,
+    /// Whether a later attempt has opened its URL again, without knowing how far it was read.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) has_started_over: bool,
     /// When this was saved.
     pub(crate) now: f64,
     pub(crate) has_video: bool,

@@ -234,6 +234,9 @@ pub struct LiveTask {
     /// What the classifier has said.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reviewed: Option<LiveReviewState>,
+    /// Why its results may have repetitions or gaps.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
     /// Why it failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fault: Option<Fault>,

@@ -16,6 +16,8 @@ const NOTES_MAX: usize = 512;
 pub(crate) enum Note {
     /// Whether it has the stream.
     Reading(bool),
+    /// It has opened a URL that an earlier attempt has read.
+    StartedOver,
     Tracks {
         video: bool,
         audio: bool,
