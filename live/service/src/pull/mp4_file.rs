@@ -6,6 +6,7 @@ use std::{
 };
 
 use live_core::{media::Unit, mp4::OpenDemuxer};
+use proto::media::MediaKind;
 use reqwest::Url;
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore, mpsc},
@@ -25,9 +26,11 @@ const EXTENSIONS: [&str; 4] = ["mp4", "m4a", "m4v", "mov"];
 pub(super) struct Mp4Reader {
     units: mpsc::Receiver<Result<QueuedUnit, PullError>>,
     progress: PullProgress,
-    /// The frames that earlier attempts have played, and that are still to be passed over.
-    to_skip: u64,
-    has_frame_out: bool,
+    /// The number of the first frame that is not passed over, and that of the next one to be read.
+    first_frame: u64,
+    next_frame: u64,
+    /// The number of the frame that was given out last, and whether it is a key frame of video.
+    frame_out: Option<(u64, bool)>,
     left_out: Arc<OnceLock<String>>,
     _task: JoinSet<()>,
 }
@@ -60,12 +63,13 @@ impl Mp4Reader {
 
         let mut shared = progress.lock();
         shared.has_unread = true;
-        let to_skip = shared.frames_played;
+        let first_frame = shared.resume();
         Self {
             units,
             progress: progress.clone(),
-            to_skip,
-            has_frame_out: false,
+            first_frame,
+            next_frame: 0,
+            frame_out: None,
             left_out,
             _task: task,
         }
@@ -79,18 +83,18 @@ impl Mp4Reader {
     /// The next unit, as soon as it is read. The end of the file is [`PullError::Ended`].
     pub(super) async fn next(&mut self) -> Result<Unit, PullError> {
         // A frame counts as played when the next unit is asked for.
-        if std::mem::take(&mut self.has_frame_out) {
-            self.progress.lock().frames_played += 1;
+        if let Some((number, is_key_frame)) = self.frame_out.take() {
+            self.progress.lock().note_played(number, is_key_frame);
         }
         loop {
             let unit = self.units.recv().await.ok_or(PullError::CutOff)??.unit;
-            let is_frame = matches!(unit, Unit::Frame(_));
-            if is_frame && self.to_skip > 0 {
-                self.to_skip -= 1;
-                continue;
+            let Unit::Frame(frame) = &unit else { return Ok(unit) };
+            let number = self.next_frame;
+            self.next_frame += 1;
+            if number >= self.first_frame {
+                self.frame_out = Some((number, frame.keyframe && frame.kind == MediaKind::Video));
+                return Ok(unit);
             }
-            self.has_frame_out = is_frame;
-            return Ok(unit);
         }
     }
 }
