@@ -55,6 +55,12 @@ pub trait LibraryRequestExt {
     /// The key is empty or too long.
     fn new_id(&self, prefix: &str) -> Result<String, Error>;
 
+    /// The same for an asset, which must not get the id of a deleted one.
+    ///
+    /// # Errors
+    /// As [`Self::new_id`].
+    fn new_asset_ids(&self) -> Result<id::AssetIds, Error>;
+
     /// A response that has URLs as somebody gave them. Those of inputs and callbacks may be signed,
     /// so a lower role sees only their hosts.
     fn reply_with_urls<T: Serialize + JsonSchema + 'static>(&self, body: &T) -> Reply<Json<T>>;
@@ -66,11 +72,12 @@ impl<B> LibraryRequestExt for ApiRequest<LibraryCaller, B> {
     }
 
     fn new_id(&self, prefix: &str) -> Result<String, Error> {
-        let key = idempotency_key(&self.caller.scope().key, &self.parts.headers)?;
-        let path = self.parts.uri.path().as_bytes();
-        // A missing body gives the same id as an empty object.
-        let body: &[u8] = if self.canonical.is_empty() { b"{}" } else { &self.canonical };
-        Ok(key.map_or_else(|| id::random(prefix), |key| id::derived(prefix, &[&key, path, body])))
+        let derived = with_identity(self, |parts| id::derived(prefix, parts))?;
+        Ok(derived.unwrap_or_else(|| id::random(prefix)))
+    }
+
+    fn new_asset_ids(&self) -> Result<id::AssetIds, Error> {
+        Ok(with_identity(self, id::AssetIds::derived)?.unwrap_or_else(id::AssetIds::random))
     }
 
     fn reply_with_urls<T: Serialize + JsonSchema + 'static>(&self, body: &T) -> Reply<Json<T>> {
@@ -80,6 +87,18 @@ impl<B> LibraryRequestExt for ApiRequest<LibraryCaller, B> {
             response::json(body)
         })
     }
+}
+
+/// Calls `derive` with what a repetition of the request has too. `None`: it has no idempotency key.
+fn with_identity<B, T>(
+    request: &ApiRequest<LibraryCaller, B>,
+    derive: impl FnOnce(&[&[u8]]) -> T,
+) -> Result<Option<T>, Error> {
+    let key = idempotency_key(&request.caller.scope().key, &request.parts.headers)?;
+    let path = request.parts.uri.path().as_bytes();
+    // A missing body gives the same id as an empty object.
+    let body: &[u8] = if request.canonical.is_empty() { b"{}" } else { &request.canonical };
+    Ok(key.map(|key| derive(&[&key, path, body])))
 }
 
 fn has_field(fields: &Map<String, Value>, field: &str) -> bool {

@@ -100,7 +100,8 @@ async fn create(
     request: ApiRequest<LibraryCaller, Json<AssetCreation>>,
 ) -> Result<Reply<Created<Json<Asset>>>, Error> {
     let scope = request.caller.scope();
-    let id = request.new_id("AS")?;
+    let ids = request.new_asset_ids()?;
+    let id = api.library.choose_id(ids).await?;
     let AssetCreation { asset, source } = AssetCreation::read(request.fields.into())?;
     let status = match source {
         None => {

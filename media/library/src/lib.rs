@@ -7,13 +7,15 @@
 //! Codemap: `service` the [`Library`]; `record` reading rows; `change` writing them; `details` the
 //! limits of names and tags; `versions` the files that viewers get; `viewers` their revocation;
 //! `categories`; `search` the index in memory; `statistics` counts of plays; `rest` routes;
-//! `event_queue` events that consumers confirm; [`blobs`] the bytes of assets in the store.
+//! `event_queue` events that consumers confirm; `ids` those that clients' keys stand for; [`blobs`]
+//! the bytes of assets in the store.
 
 pub mod blobs;
 mod categories;
 mod change;
 mod details;
 mod event_queue;
+mod ids;
 mod record;
 mod rest;
 mod search;
@@ -34,7 +36,7 @@ pub use self::{
     search::{AssetKind, AssetList, Search, Term, is_for_admins},
     service::{EmbedPage, Embedded, Library},
     versions::{
-        Marks, Offer, check_version, mirrored_asset_id, streamed_version,
+        Marks, Offer, check_version, mirrored_asset_ids, streamed_version,
         superseded as superseded_files, unpublished as unpublished_files,
     },
 };

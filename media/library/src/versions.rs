@@ -242,10 +242,10 @@ pub(crate) fn has_lasting_metadata(file: &AssetFile, asset: &Asset) -> bool {
     !info.video.is_empty() && !info.is_image() && !is_harmless && !is_public
 }
 
-/// The id of the asset that the mirror makes of a path at the old server.
+/// The ids of the assets that the mirror makes of a path at the old server.
 #[must_use]
-pub fn mirrored_asset_id(path: &str) -> String {
-    id::derived("AS", &[b"mirror", path.as_bytes()])
+pub fn mirrored_asset_ids(path: &str) -> id::AssetIds {
+    id::AssetIds::derived(&[b"mirror", path.as_bytes()])
 }
 
 /// Whether an asset has the video that the old server gave to everybody. The mirror describes each
@@ -253,7 +253,7 @@ pub fn mirrored_asset_id(path: &str) -> String {
 fn is_mirrored(asset: &Asset) -> bool {
     asset.source == AssetSource::Fetch
         && asset.replacements() == 0
-        && asset.id == mirrored_asset_id(&asset.description)
+        && mirrored_asset_ids(&asset.description).in_order().any(|id| id == asset.id)
 }
 
 const fn is_video(role: FileRole) -> bool {
@@ -291,7 +291,7 @@ mod tests {
 
     use super::{
         Asset, AssetFile, AssetSource, FileRole, MediaInfo, check_version, has_lasting_metadata,
-        lost_with, mirrored_asset_id, streams_transcode, superseded, unpublished,
+        lost_with, mirrored_asset_ids, streams_transcode, superseded, unpublished,
     };
 
     #[test]
@@ -359,7 +359,9 @@ mod tests {
         };
 
         assert_eq!(hidden("AS_fetched".into()), [false, true, true, true]);
-        assert_eq!(hidden(mirrored_asset_id("talks/old.flv")), [false, true, true, false]);
+        for id in mirrored_asset_ids("talks/old.flv").in_order().take(2) {
+            assert_eq!(hidden(id), [false, true, true, false]);
+        }
     }
 
     #[test]

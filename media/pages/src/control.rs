@@ -58,6 +58,10 @@ impl Host {
         self.check_targets(scope, &request, &plan, egress.is_some()).await?;
         let node = self.choose_node().await?;
         let mut row = self.new_row(scope, id, &request, &plan);
+        if !request.live_only {
+            let ids = id::AssetIds::derived(&[id.as_bytes()]);
+            row.asset = Some(self.parts.library.choose_id(ids).await?);
+        }
         row.egress = egress;
         row.provenance = self.context.api.authenticator.provenance(caller);
         row.set_request(&self.context.access.get().secrets, &request).map_err(NodeError::from)?;
@@ -107,7 +111,6 @@ impl Host {
             page,
             scope: scope.clone(),
             wish: if request.manual_start { Wish::AwaitSignal } else { Wish::Record },
-            asset: (!request.live_only).then(|| id::derived("AS", &[id.as_bytes()])),
             ..Row::default()
         }
     }

@@ -256,8 +256,8 @@ pub(crate) fn review_id(asset: &Asset) -> String {
     automatic_task_id(asset, b"review")
 }
 
-/// The id of a task that an asset starts. A task outlives its asset, whose id comes back if it is
-/// derived from an idempotency key or a mirrored path.
+/// The id of a task that an asset starts. A task outlives its asset, whose id can come back if it
+/// was deleted before level 7.
 pub(crate) fn automatic_task_id(asset: &Asset, purpose: &[u8]) -> String {
     id::derived("TK", &[asset.id.as_bytes(), purpose, &asset.created_at.0.to_be_bytes()])
 }

@@ -103,12 +103,16 @@ impl Tasks {
         &self,
         (id, scope): (&str, &Scope),
         spec: &TaskSpec,
-        status: TaskStatus,
+        mut status: TaskStatus,
         bytes_max: usize,
         _: Permit,
     ) -> Result<rows::NewTask, NodeError> {
         self.require_known_fields(spec.steps.iter().map(|step| &step.step))?;
         let document = self.seal(spec, bytes_max)?;
+        // Older nodes would derive other ids for the same task.
+        if self.context.log.level().has(proto::level::Rule::RetiredAssetIds) {
+            status.asset_seed = Some(id::random(""));
+        }
         let task = StoredTask {
             id: id.to_owned(),
             scope: scope.clone(),

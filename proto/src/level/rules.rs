@@ -261,6 +261,7 @@ rules! {
     7 Chat OidcConfirmations "A person's logins end when the identity provider has failed to confirm them for 12 hours.";
     7 Library DeletionEndsTimeShift "Time shift leaves out a recording whose asset was deleted or has expired. A deletion also ends its downloads.";
     7 Storage BucketRetention "The retention of recordings and screenshots also deletes them from the bucket.";
+    7 Library RetiredAssetIds "A reused idempotency key, session id or mirrored path does not give a new asset the id of a deleted one.";
     7 Library MarksStopReplacement "Marks that a video gets while its replacement waits for a review or a request stop that replacement.";
     7 Storage CopiesFollowVoters "Unless their number is configured, files have enough copies to survive the failures that the voters survive.";
     7 Storage FullNodeUnready "A node whose disk is at its reserve turns unready while other nodes have room.";

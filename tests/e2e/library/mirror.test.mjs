@@ -42,6 +42,11 @@ scenario("public films play from the old server at first and from the library wi
   await until("the old server to be asked about each", () => ["private", "missing"].every((name) => old.requests.some(({ url }) => url === `/vod/${name}.mp4`)));
   for (const path of films) await until(`${path} to move`, async () => (await leadsTo(path)).startsWith("/library/AS_"));
 
+  const idOf = async (path) => /^\/library\/(AS_[^/]+)/.exec(await leadsTo(path))?.[1];
+  const deleted = await idOf(films[0]);
+  await new LibraryClient(shared.node).ask("DELETE", `/v1/assets/${deleted}`);
+  assert.notEqual(await until("the deleted film to move again", () => idOf(films[0])), deleted);
+
   await old.close();
   assert.deepEqual(await bytesOf(mirrored("2026/%4Dy talk.mp4")), readFileSync(talk));
   assert.equal(Math.round((await ffprobe(mirrored("show.m3u8"))).duration), 2);

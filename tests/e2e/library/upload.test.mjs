@@ -153,3 +153,24 @@ scenario("an upload that nobody continues is deleted with its asset", shared, as
   await until("its bytes to go", async () => (await filesIn(join(node.data, "data/library/uploads"))).length === 0);
   assert.equal((await library.tus("HEAD", id)).status, 404);
 });
+
+scenario("a key that is used again after a deletion creates an asset that the old signature does not open", shared, async () => {
+  const library = client();
+  const create = async () => (await library.ask("POST", "/v1/assets", { name: "weekly" }, { "idempotency-key": "weekly" })).id;
+  const uploaded = async () => {
+    const id = await create();
+    assert.equal((await library.send("PUT", `/v1/assets/${id}/original`, await readFile(await short))).status, 200);
+    await until("the asset to be ready", async () => (await library.ask("GET", `/v1/assets/${id}`)).state === "ready");
+    return id;
+  };
+  const old = await uploaded();
+  const { token } = await library.ask("POST", `/v1/assets/${old}/playback`, {});
+  const status = async (id) => (await fetch(`${shared.node.http}/library/${id}/index.m3u8?${token}`)).status;
+  assert.equal(await status(old), 200);
+
+  await library.ask("DELETE", `/v1/assets/${old}`);
+  const next = await uploaded();
+  assert.equal(await status(old), 404);
+  assert.notEqual(next, old);
+  assert.equal(await create(), next, "a repetition still creates nothing");
+});

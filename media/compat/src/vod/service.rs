@@ -380,7 +380,9 @@ impl Call<'_> {
     /// A `SessionId` has one asset, and is refused for as long as that exists.
     async fn new_asset_id(&self, session: Option<&str>) -> Result<String, Failure> {
         let Some(session) = session else { return Ok(id::random("AS")) };
-        let id = id::derived("AS", &[b"PullUpload", self.scope.key.as_bytes(), session.as_bytes()]);
+        let key = self.scope.key.as_bytes();
+        let ids = id::AssetIds::derived(&[b"PullUpload", key, session.as_bytes()]);
+        let id = self.vod.library.choose_id(ids).await?;
         match self.vod.library.find(self.scope, &id).await {
             Err(error) if error.code == ErrorCode::AssetNotFound => Ok(id),
             Err(error) => Err(error.into()),

@@ -1,6 +1,7 @@
 //! The path of a request, in the one form that all its spellings share. Pure.
 
-use media_library::mirrored_asset_id;
+use media_api::id::AssetIds;
+use media_library::mirrored_asset_ids;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 /// The longest path; object stores have the same limit.
@@ -56,8 +57,8 @@ impl MirrorPath {
     }
 
     /// The id of its asset, whatever the old server is called.
-    pub(crate) fn asset(&self) -> String {
-        mirrored_asset_id(&self.0)
+    pub(crate) fn asset_ids(&self) -> AssetIds {
+        mirrored_asset_ids(&self.0)
     }
 }
 
@@ -69,7 +70,8 @@ mod tests {
     fn every_spelling_of_a_path_names_the_same_asset() {
         let [one, other] = ["talks/Caf%C3%A9%201.MP4", "talks%2f%43af%c3%a9 1.MP4"]
             .map(|escaped| MirrorPath::parse(escaped).unwrap());
-        assert_eq!((one.asset(), one.form()), (other.asset(), Some(Form::File)));
+        assert!(one.asset_ids().in_order().eq(other.asset_ids().in_order()));
+        assert_eq!(one.form(), Some(Form::File));
         assert_eq!(other.escaped(), "talks/Caf%C3%A9%201.MP4");
         assert_eq!(MirrorPath::parse("a%3Fb%23%2541.ts").unwrap().escaped(), "a%3Fb%23%2541.ts");
     }

@@ -78,7 +78,8 @@ impl Mirror {
         let is_blocked = |record: &AssetRecord| {
             record.asset.review.as_ref().is_some_and(|review| review.state == ReviewState::Blocked)
         };
-        match self.parts.library.record(&path.asset()).await {
+        let Ok(id) = self.parts.library.known_id(path.asset_ids()).await else { return Ok(None) };
+        match self.parts.library.record(&id).await {
             Ok(record) if is_blocked(&record) => {
                 Err(NodeError::new(ErrorCode::AssetWithheld, "the asset is blocked").into())
             }
@@ -123,7 +124,8 @@ impl Mirror {
             ..NewAsset::default()
         };
         let scope = self.context.scope(key);
-        self.parts.ingest.fetch(&scope, &path.asset(), asset, MediaInput::Url(url)).await
+        let id = self.parts.library.choose_id(path.asset_ids()).await?;
+        self.parts.ingest.fetch(&scope, &id, asset, MediaInput::Url(url)).await
     }
 
     /// Whether the old server gives out a file there. Some answer every path with a page.

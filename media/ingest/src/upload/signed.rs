@@ -91,7 +91,8 @@ async fn sign(
     request: ApiRequest<LibraryCaller, Json<NewSignedUpload>>,
 ) -> Result<Created<Json<SignedUpload>>, Error> {
     api.context.log.require_rule(Rule::SignedUploads)?;
-    let id = request.new_id("AS")?;
+    let ids = request.new_asset_ids()?;
+    let id = api.library.choose_id(ids).await?;
     let NewSignedUpload { asset, bytes_max, kind, seconds } =
         NewSignedUpload::read(request.fields.into())?;
 

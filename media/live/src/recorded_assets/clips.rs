@@ -117,7 +117,8 @@ async fn create(
     let scope = request.caller.scope();
     let mut new = request.body()?;
     let now = clips.context.now();
-    let id = request.new_id("AS")?;
+    let ids = request.new_asset_ids()?;
+    let id = clips.library.choose_id(ids).await?;
     let span_ms = new.span_ms(now).map_err(invalid)?;
     check_new(&new.asset, now).map_err(|error| invalid(error.within("asset")))?;
     match clips.library.find(scope, &id).await {

@@ -206,7 +206,8 @@ impl<'a> Snapshotter<'a> {
     async fn store(&self, made: MadeFile, snapshot: &mut LiveSnapshot) -> Result<(), Fault> {
         let (library, Spec { task, scope, .. }) = (&self.node.library, self.spec);
         let series = (snapshot.number / PER_ASSET_MAX).to_be_bytes();
-        let asset = id::derived("AS", &[task.id.as_bytes(), b"snapshots", &series]);
+        let ids = id::AssetIds::derived(&[task.id.as_bytes(), b"snapshots", &series]);
+        let asset = library.known_id(ids).await?;
         let blob = library.blobs().store(&made.path).await?;
         let file = AssetFile {
             id: id::random("FI"),

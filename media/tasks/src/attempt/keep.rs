@@ -607,7 +607,8 @@ fn is_unfinished_recording(asset: &Asset) -> bool {
 
 /// The id of an asset that a task makes, which is the same in every attempt.
 pub(super) fn derived_asset_id(task: &StoredTask, purpose: &str) -> String {
-    id::derived("AS", &[task.id.as_bytes(), purpose.as_bytes()])
+    let seed = task.status.asset_seed.as_ref().unwrap_or(&task.id);
+    id::derived("AS", &[seed.as_bytes(), purpose.as_bytes()])
 }
 
 /// The id of the asset that adopts an input from outside: the task's input, or the export of

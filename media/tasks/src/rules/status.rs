@@ -38,6 +38,9 @@ pub(crate) struct TaskStatus {
     pub(crate) asset: Option<String>,
     /// The asset that it made last.
     pub(crate) made_asset: Option<String>,
+    /// Keeps the ids of its assets apart from those of an earlier task with its id.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) asset_seed: Option<String>,
     pub(crate) info: Option<MediaInfo>,
     /// The nodes that have its input.
     pub(crate) holders: Vec<NodeId>,

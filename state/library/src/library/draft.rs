@@ -20,7 +20,7 @@ use state_machine::{
 use super::{
     ASSETS_MAX, Asset, AssetAction, CHANGES_MAX, Change, FILES_MAX, Field, File, Library,
     LibraryEvent, NewAsset, NewFile, Publication, PublicationChange, PublishWhen, ReviewChange,
-    Stage, categories, lost_files, record_event, replacements, rows, time_shift,
+    Stage, categories, lost_files, record_event, replacements, retired_ids, rows, time_shift,
 };
 
 /// The assets that a command names, as they would be after it.
@@ -177,6 +177,7 @@ impl Draft {
         if rows::count(tx) >= ASSETS_MAX {
             return Err(too_many(format_args!("the cluster has {ASSETS_MAX} assets")));
         }
+        retired_ids::check(tx, &id, &new)?;
         categories::require(tx, &new.library, new.details.category.as_deref())?;
         self.asset = Some(Asset { id, spec: new, created_at: tx.at, ..Asset::default() });
         Ok(())
@@ -388,6 +389,7 @@ pub(super) fn delete(tx: &mut Transaction<'_>, asset: &Asset, event: &str) {
     time_shift::follow_deletion(tx, asset, &files);
     files.iter().for_each(|file| delete_file(tx, file));
     rows::remove(tx, asset);
+    retired_ids::retire(tx, &asset.id);
     reservations::release(tx, UploadKey { owner: &asset.spec.library, id: &asset.id });
     rows::note_change(tx, asset);
     tx.emit::<Library>(vec![

@@ -9,7 +9,8 @@
 //! much was played; `lost_files` assets whose bytes are lost; `reviews` held and blocked assets;
 //! `publications` whether viewers get one yet; `replacements` a new video under an old id;
 //! `json` an asset in the API's form; `event_queue` events that consumers confirm; `time_shift`
-//! the recorded files that assets withhold; `viewers` whose URLs are revoked.
+//! the recorded files that assets withhold; `viewers` whose URLs are revoked; `retired_ids` those
+//! of deleted assets.
 
 mod categories;
 mod draft;
@@ -22,6 +23,7 @@ mod model;
 mod publication_tests;
 mod publications;
 mod replacements;
+mod retired_ids;
 mod reviews;
 mod rows;
 mod statistics;
@@ -62,6 +64,7 @@ pub use self::{
         Publication, PublicationChange, PublicationPlan, PublishWhen, RecordedSpan, TaskOutcome,
     },
     replacements::SPENT_KEPT_FOR,
+    retired_ids::is_retired,
     reviews::{Judgement, Review, ReviewChange, ReviewState, Verdict},
     rows::{
         asset, assets, file, files, journal, preparing, recordings, revision, total_bytes, usage,

@@ -40,7 +40,8 @@ const REVIEWS: Table<Review> = Table::of::<Library>(16);
 const PUBLICATIONS: Table<Publication> = Table::of::<Library>(17);
 /// The first start of [`Publication::recorded`] and the asset's id, by stream, last start and id.
 const RECORDED: Table<(String, String)> = Table::of::<Library>(18);
-// 20 is in `event_queue`, 21 and 22 are in `time_shift`, 23 to 25 in `viewers`.
+// 20 is in `event_queue`, 21, 22, 26 and 29 are in `time_shift`, 23 to 25 in `viewers`, 27 and 28
+// in `retired_ids`.
 
 #[derive(Default, Serialize, Deserialize)]
 struct Totals {
