@@ -25,7 +25,9 @@ mod versions;
 mod viewers;
 
 pub use media_subtitles::{CueList, EncodingHints, to_webvtt};
-pub use state_library::library::{Plays, PublicationChange, RecordedEvent, VIEWER_URL_AGE_MAX};
+pub use state_library::library::{
+    Plays, PublicationChange, RecordedEvent, RecordedStart, VIEWER_URL_AGE_MAX,
+};
 
 pub use self::{
     categories::AssetCategory,

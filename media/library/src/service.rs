@@ -247,19 +247,17 @@ impl Library {
         Ok(found.await?.into_iter().map(|span| span.first..=span.last).collect())
     }
 
-    /// Those of the [`Self::deleted_recordings`] that nobody may download.
+    /// Whether a recorded file is of an asset that was deleted on request, so that nobody may
+    /// download it.
     ///
     /// # Errors
     /// The log cannot be read.
-    pub async fn closed_recordings(
+    pub async fn is_recording_closed(
         &self,
         stream: String,
-        starts: RangeInclusive<String>,
-    ) -> Result<Vec<RangeInclusive<String>>, NodeError> {
-        let (first, last) = starts.into_inner();
-        let wanted = rows::RecordedSpan { first, last };
-        let found = self.context.log.read(move |view| rows::closed_files(view, &stream, &wanted));
-        Ok(found.await?.into_iter().map(|span| span.first..=span.last).collect())
+        file: rows::RecordedStart,
+    ) -> Result<bool, NodeError> {
+        self.context.log.read(move |view| rows::is_closed(view, &stream, &file)).await
     }
 
     /// Reads ahead what [`Self::protected_recordings`] needs, so that no viewer waits for that.

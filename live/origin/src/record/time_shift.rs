@@ -70,14 +70,17 @@ type FindWithheld = Box<
 >;
 
 /// What the recorded files of a stream are read for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ReadPurpose {
     /// A viewer plays them.
     TimeShift,
     /// A back end makes an asset of them.
     Clip,
-    /// A back end downloads them, or joins them into a new file.
-    Download,
+    /// A back end downloads one, or joins it into a new file.
+    Download {
+        /// The id of the egress that has written it, or empty if none has. `None`: it is unknown.
+        egress: Option<String>,
+    },
 }
 
 /// The files that a viewer's URL opens.
@@ -182,8 +185,14 @@ impl Recordings {
         let location = self.shared.find(name).await?;
         let Some((stream, start)) = stream_and_start(&location) else { return Ok(Some(location)) };
 
+        let egress = match &location {
+            Location::Stored(stored) if stored.file.source.stream.is_some() => {
+                Some(stored.file.source.egress.as_ref().map_or("", |id| id.as_str()).to_owned())
+            }
+            _ => None,
+        };
         let mut parts = Parts::from([(start, location)]);
-        self.drop_withheld(&stream, &mut parts, ReadPurpose::Download).await?;
+        self.drop_withheld(&stream, &mut parts, ReadPurpose::Download { egress }).await?;
         Ok(parts.into_values().next())
     }
 

@@ -4,7 +4,8 @@ use std::{collections::VecDeque, path::Path, time::Duration};
 
 use media_api::{Exemption, MediaContext, Permit, Scope, id};
 use media_library::{
-    AssetRecord, Change, Library, PublicationChange, StoredFile, blobs::Blob, stop_publication,
+    AssetRecord, Change, Library, PublicationChange, RecordedStart, StoredFile, blobs::Blob,
+    stop_publication,
 };
 use media_model::{
     Fault,
@@ -212,14 +213,12 @@ impl Pieces {
         stream: &str,
         piece: &RecordedFile,
     ) -> Result<Option<Change>, Fault> {
-        let start = Utc::from_unix_ms(piece.began_at.0).compact();
-        let starts = start.clone()..=start.clone();
-        let closed = self.library.closed_recordings(stream.to_owned(), starts).await?;
+        let is_closed = self.library.is_recording_closed(stream.into(), start_of(piece)).await?;
 
         let cause = "the recording begins with what was deleted while the encoder was away; cut \
                      that off, or publish it as it is";
         let stop = Change::Publication { asset: asset.into(), change: stop_publication(cause) };
-        Ok(closed.iter().any(|starts| *starts.end() == start).then_some(stop))
+        Ok(is_closed.then_some(stop))
     }
 
     /// What a new piece means for the viewers of its asset, which is `extended` unless it is new.
@@ -236,6 +235,9 @@ impl Pieces {
         let of_asset = |change| Change::Publication { asset: asset.into(), change };
         let noting = |ms| of_asset(PublicationChange::Record(Utc::from_unix_ms(ms).compact()));
         let mut changes = vec![noting(piece.began_at.0)];
+        if self.context.log.level().has(Rule::DeletionEndsTimeShift) {
+            changes.push(of_asset(PublicationChange::RecordFile(start_of(piece))));
+        }
         // The first piece may be from before the level was raised.
         let first = extended.and_then(|record| rules::began_s(&record.originals().next()?.file));
         changes.extend(first.map(|seconds| noting(seconds.saturating_mul(1_000))));
@@ -325,6 +327,12 @@ impl Piece {
     fn replaces(&self, other: &StoredFile) -> bool {
         other.file.name == self.file.name && rules::is_provisional(&other.asset, &other.file)
     }
+}
+
+fn start_of(file: &RecordedFile) -> RecordedStart {
+    let egress = file.source.egress.as_ref().map_or("", |id| id.as_str());
+    let start = Utc::from_unix_ms(file.began_at.0).compact();
+    RecordedStart { start, egress: Some(egress.to_owned()) }
 }
 
 /// Adds a piece, and replaces those whose place it changes. What was made of the earlier pieces is

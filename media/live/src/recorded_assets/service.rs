@@ -6,7 +6,7 @@ use futures_util::{FutureExt as _, TryFutureExt as _};
 use live_origin::record::ReadPurpose;
 use live_service::LiveService;
 use media_api::{Endpoints, MediaContext};
-use media_library::{Embedded, Library};
+use media_library::{Embedded, Library, RecordedStart};
 use media_sandbox::Sandbox;
 use media_tasks::Tasks;
 use platform_log::jobs::Runner;
@@ -66,7 +66,11 @@ impl RecordedAssets {
                 match purpose {
                     ReadPurpose::TimeShift => assets.protected_recordings(stream, starts).await,
                     ReadPurpose::Clip => assets.deleted_recordings(stream, starts).await,
-                    ReadPurpose::Download => assets.closed_recordings(stream, starts).await,
+                    ReadPurpose::Download { egress } => {
+                        let file = RecordedStart { start: starts.start().clone(), egress };
+                        let is_closed = assets.is_recording_closed(stream, file).await;
+                        is_closed.map(|is_closed| Vec::from_iter(is_closed.then_some(starts)))
+                    }
                 }
             };
             found.map_err(io::Error::other).boxed()

@@ -19,8 +19,9 @@ use state_machine::{
 
 use super::{
     ASSETS_MAX, Asset, AssetAction, CHANGES_MAX, Change, FILES_MAX, Field, File, Library,
-    LibraryEvent, NewAsset, NewFile, Publication, PublicationChange, PublishWhen, ReviewChange,
-    Stage, categories, lost_files, record_event, replacements, retired_ids, rows, time_shift,
+    LibraryEvent, NewAsset, NewFile, Publication, PublicationChange, PublishWhen, RecordedStart,
+    ReviewChange, Stage, categories, lost_files, record_event, replacements, retired_ids, rows,
+    time_shift,
 };
 
 /// The assets that a command names, as they would be after it.
@@ -32,6 +33,8 @@ struct Draft {
     asset: Option<Asset>,
     /// The files that the command names; `None`: removed.
     files: BTreeMap<String, Option<File>>,
+    /// The recorded files that the command notes.
+    noted: Vec<RecordedStart>,
     is_touched: bool,
 }
 
@@ -44,7 +47,13 @@ impl Drafts {
         for (place, Change { asset: id, action }) in (0..).zip(changes) {
             let draft = drafts.entry(id.clone()).or_insert_with(|| {
                 let stored = rows::asset(tx, &id);
-                Draft { asset: stored.clone(), stored, files: BTreeMap::new(), is_touched: false }
+                Draft {
+                    asset: stored.clone(),
+                    stored,
+                    files: BTreeMap::new(),
+                    noted: Vec::new(),
+                    is_touched: false,
+                }
             });
             draft.change(tx, id, action, place)?;
         }
@@ -129,6 +138,7 @@ impl Draft {
             }
             AssetAction::Delete => self.asset = None,
             AssetAction::Review(change) => review(tx, asset, change, self.stored.is_none()),
+            AssetAction::Publication(PublicationChange::RecordFile(file)) => self.noted.push(file),
             AssetAction::Publication(change) => publish(tx, asset, change, self.stored.is_none())?,
             AssetAction::Create(_)
             | AssetAction::RequireVersion(_)
@@ -249,14 +259,15 @@ impl Draft {
     }
 
     fn write(self, tx: &mut Transaction<'_>) {
-        let Self { stored, asset, files, is_touched } = self;
+        let Self { stored, asset, files, noted, is_touched } = self;
         let Some(mut asset) = asset else {
             if let Some(stored) = &stored {
-                delete(tx, stored, "asset_deleted");
                 time_shift::close_files(tx, stored);
+                delete(tx, stored, "asset_deleted");
             }
             return;
         };
+        time_shift::note_files(tx, &asset.id, noted);
         let has_other_files = write_files(tx, files);
         if tx.level.has(Rule::LostFiles) {
             lost_files::reflect(tx, &mut asset);
@@ -321,7 +332,9 @@ fn publish(
             let message = "the asset's video has been replaced meanwhile";
             return Err(NodeError::new(ErrorCode::FileNotFound, message));
         }
-        PublicationChange::Plan(_) | PublicationChange::RequireReplacements(_) => {}
+        PublicationChange::Plan(_)
+        | PublicationChange::RequireReplacements(_)
+        | PublicationChange::RecordFile(_) => {}
     }
     Ok(())
 }

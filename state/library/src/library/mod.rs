@@ -61,7 +61,8 @@ pub use self::{
         NewAsset, NewFile, Probe, RecordedEvent, Stage, Usage,
     },
     publications::{
-        Publication, PublicationChange, PublicationPlan, PublishWhen, RecordedSpan, TaskOutcome,
+        Publication, PublicationChange, PublicationPlan, PublishWhen, RecordedSpan, RecordedStart,
+        TaskOutcome,
     },
     replacements::SPENT_KEPT_FOR,
     retired_ids::is_retired,
@@ -70,7 +71,7 @@ pub use self::{
         asset, assets, file, files, journal, preparing, recordings, revision, total_bytes, usage,
     },
     statistics::{AssetPlays, DAYS_MAX, PlayReport, Plays, played_assets, plays},
-    time_shift::{closed_files, deleted_files, withheld_files},
+    time_shift::{deleted_files, is_closed, withheld_files},
     viewers::{VIEWER_URL_AGE_MAX, viewer_revoked_at},
 };
 use self::{draft::Drafts, rows::Deadline};

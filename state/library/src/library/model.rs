@@ -73,6 +73,9 @@ impl LibraryCommand {
         let needed = changes.iter().map(|change| match change.action {
             AssetAction::Review(_) => Rule::AssetReviews.level(),
             AssetAction::EditFile { .. } => Rule::AssetFileEdits.level(),
+            AssetAction::Publication(PublicationChange::RecordFile(_)) => {
+                Rule::DeletionEndsTimeShift.level()
+            }
             AssetAction::Publication(_) => Rule::Publications.level(),
             _ => Rule::Library.level(),
         });

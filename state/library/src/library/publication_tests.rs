@@ -8,8 +8,8 @@ use state_machine::testing::Replica;
 use super::{
     Asset, AssetAction, Details, Field, Judgement, Library, LibraryCommand, NewAsset, NewFile,
     PublicationChange::{self, Await, Publish, RequireReplacements, Withdraw},
-    PublicationPlan, PublishWhen, RecordedSpan, ReviewChange, ReviewState, SPENT_KEPT_FOR,
-    TaskOutcome, Verdict, asset, file, files,
+    PublicationPlan, PublishWhen, RecordedSpan, RecordedStart, ReviewChange, ReviewState,
+    SPENT_KEPT_FOR, TaskOutcome, Verdict, asset, file, files,
     rows::recorded,
     tests::{change, create, event_names, ready, references, with_blobs},
     usage, withheld_files,
@@ -301,22 +301,44 @@ fn only_a_deletion_on_request_closes_files_and_only_those_that_the_asset_notes()
     const START: &str = "20270131-000000";
     let noting = |start: &str| AssetAction::Publication(PublicationChange::Record(start.into()));
     let named = add("a", "original", r#","name":"class_1801353600.mp4","at":0"#);
-    let span = |first: &str, last: &str| RecordedSpan { first: first.into(), last: last.into() };
     for (first, expires, expected) in [
-        (noting(START), false, Some(span(START, START))),
-        (noting(START), true, None),
-        (noting(""), false, None),
-        (named, false, None),
+        (noting(START), false, true),
+        (noting(START), true, false),
+        (noting(""), false, false),
+        (named, false, false),
     ] {
         let replica = &mut with_lesson(first);
         let expiry = AssetAction::Set(Field::ExpiresAt(Some(replica.at)));
         change(replica, "lesson", &[if expires { expiry } else { AssetAction::Delete }]).unwrap();
         replica.apply::<Library>(&LibraryCommand::Expire).unwrap();
 
-        let closed = |wanted| super::closed_files(&replica.rows, "class", &wanted);
-        assert_eq!(closed(span("", "9")), Vec::from_iter(expected));
-        assert_eq!(closed(span("", "20270130-235959")), []);
+        assert_eq!(is_closed(replica, START, Some("")), expected);
+        assert!(!is_closed(replica, "20270130-235959", Some("")));
     }
+}
+
+fn is_closed(replica: &Replica, start: &str, egress: Option<&str>) -> bool {
+    let file = RecordedStart { start: start.into(), egress: egress.map(Into::into) };
+    super::is_closed(&replica.rows, "class", &file)
+}
+
+#[test]
+fn a_deletion_closes_no_file_of_another_recording_of_the_stream() {
+    let starts = ["20270131-090000", "20270131-093000", "20270131-100000"];
+    let replica = &mut with_lesson(AssetAction::Touch);
+    for start in starts {
+        let file = RecordedStart { start: start.into(), egress: Some("EG_own".into()) };
+        let notes = [PublicationChange::Record(start.into()), PublicationChange::RecordFile(file)];
+        change(replica, "lesson", &notes.map(AssetAction::Publication)).unwrap();
+    }
+    change(replica, "lesson", &[AssetAction::Delete]).unwrap();
+
+    for start in starts {
+        let closed = [Some("EG_own"), None, Some("EG_other"), Some("")]
+            .map(|egress| is_closed(replica, start, egress));
+        assert_eq!(closed, [true, true, false, false]);
+    }
+    assert!(!is_closed(replica, "20270131-091500", None));
 }
 
 #[test]

@@ -79,6 +79,18 @@ pub enum PublicationChange {
     /// Extends [`Publication::recorded`] to a file with this start. A clip notes an empty one,
     /// because it is a copy, and has no say over the files.
     Record(String),
+    /// Notes a file that the asset's deletion closes.
+    RecordFile(RecordedStart),
+}
+
+/// Tells a recorded file from the others of its stream. Its name would not, because that can
+/// change.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct RecordedStart {
+    /// Such as `20270131-120000`.
+    pub start: String,
+    /// The id of the egress that has written it, or empty if none has. `None`: it is unknown.
+    pub egress: Option<String>,
 }
 
 /// The publication of an asset. The default is that of one that viewers have had from the start.

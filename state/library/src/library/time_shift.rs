@@ -4,14 +4,14 @@
 //! **Once it is deleted or has expired, it withholds them for good**, by a row that outlasts it.
 //! A deletion on request also *closes* them: not even a back end downloads them.
 
-use alloc::{string::String, vec::Vec};
+use alloc::{collections::BTreeSet, string::String, vec::Vec};
 
 use proto::{level::Rule, store::View, utc::Utc};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use state_machine::{Table, Transaction, application_sweep::Sweep, key};
 
-use super::{Asset, File, Library, RecordedSpan, ReviewState, Stage, rows};
+use super::{Asset, File, Library, RecordedSpan, RecordedStart, ReviewState, Stage, rows};
 
 /// Most deleted assets whose files stay withheld. The oldest is then forgotten.
 const DELETED_MAX: u64 = super::ASSETS_MAX;
@@ -22,8 +22,11 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 const DELETED: Table<Deleted> = Table::of::<Library>(21);
 /// By number.
 const DELETED_IN_ORDER: Table<Deleted> = Table::of::<Library>(22);
-/// Those of [`DELETED`] whose files are closed, by the same key.
-const CLOSED: Table<RecordedSpan> = Table::of::<Library>(26);
+/// The closed files among those of [`DELETED`], by the same key. A span would also hold the files
+/// of the stream's other recordings.
+const CLOSED: Table<BTreeSet<RecordedStart>> = Table::of::<Library>(26);
+/// The files that an asset was made of, by its id.
+const NOTED: Table<BTreeSet<RecordedStart>> = Table::of::<Library>(29);
 
 /// What an asset withheld when it was deleted.
 #[derive(Serialize, Deserialize)]
@@ -83,13 +86,25 @@ pub fn deleted_files(view: &dyn View, stream: &str, wanted: &RecordedSpan) -> Ve
     deleted.into_iter().map(|deleted| deleted.span).filter(|span| span.overlaps(wanted)).collect()
 }
 
-/// Those of the [`deleted_files`] that nobody may download.
+/// Whether nobody may download a file of a stream.
 #[must_use]
-pub fn closed_files(view: &dyn View, stream: &str, wanted: &RecordedSpan) -> Vec<RecordedSpan> {
-    let from = key(&[stream, &wanted.first]);
-    let mut closed = CLOSED.page(view, &key(&[stream]), &from, rows::RECORDED_MAX);
-    closed.retain(|span| span.overlaps(wanted));
-    closed
+pub fn is_closed(view: &dyn View, stream: &str, file: &RecordedStart) -> bool {
+    let from = key(&[stream, &file.start]);
+    let closed = CLOSED.page(view, &key(&[stream]), &from, rows::RECORDED_MAX);
+    closed.iter().flatten().filter(|closed| closed.start == file.start).any(|closed| {
+        closed.egress.is_none() || file.egress.is_none() || closed.egress == file.egress
+    })
+}
+
+/// Notes files that the asset `id` is made of.
+pub(super) fn note_files(tx: &mut Transaction<'_>, id: &str, files: Vec<RecordedStart>) {
+    if files.is_empty() {
+        return;
+    }
+    let mut noted = NOTED.get(tx, id.as_bytes()).unwrap_or_default();
+    let room = (super::FILES_MAX as usize).saturating_sub(noted.len());
+    noted.extend(files.into_iter().take(room));
+    NOTED.put(tx, id.as_bytes(), &noted);
 }
 
 /// Closes the files of an asset that was deleted on request.
@@ -100,13 +115,24 @@ pub(super) fn close_files(tx: &mut Transaction<'_>, asset: &Asset) {
     if let Some(span) = asset.publication.recorded.as_ref().filter(|span| !span.last.is_empty())
         && tx.level.has(Rule::DeletionEndsTimeShift)
     {
-        CLOSED.put(tx, &key(&[&asset.spec.stream, &span.last, &span.first]), span);
+        let mut files = NOTED.get(tx, asset.id.as_bytes()).unwrap_or_default();
+        // Of the files from before level 7, only the first and the last are known.
+        for start in [&span.first, &span.last] {
+            if !files.iter().any(|file| file.start == *start) {
+                files.insert(RecordedStart { start: start.clone(), egress: None });
+            }
+        }
+
+        let row = key(&[&asset.spec.stream, &span.last, &span.first]);
+        files.extend(CLOSED.get(tx, &row).unwrap_or_default());
+        CLOSED.put(tx, &row, &files);
     }
 }
 
 /// Withholds the files of an asset that is being deleted.
 pub(super) fn follow_deletion(tx: &mut Transaction<'_>, asset: &Asset, files: &[File]) {
     let span = if tx.level.has(Rule::DeletionEndsTimeShift) {
+        NOTED.remove(tx, asset.id.as_bytes());
         made_of(asset, &descriptions(files))
     } else {
         withheld_by(asset, files).filter(|_| tx.level.has(Rule::Publications))
