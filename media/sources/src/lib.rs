@@ -35,7 +35,7 @@ pub use self::{
     config::{BucketConfig, Config, FolderConfig},
     dash::manifest::{Addressing, Part, Presentation, Representation, read_manifest},
     http::fault_of,
-    locations::Object,
+    locations::{Object, Skipped},
     omissions::OfferedTracks,
     segments::mp4::{AudioJoiner, indexed_segments},
     target::Outline,
@@ -215,11 +215,11 @@ impl Sources {
 
     /// The objects below a path at any depth, by path, which has no leading `/`. Left out are empty
     /// files, names that begin with a dot, and in folders links and files that are still
-    /// changing.
+    /// changing. What cannot be read or named is [`Skipped`].
     ///
     /// # Errors
     /// There are more than 50 000, or the location refuses or does not answer.
-    pub async fn list(&self, folder: &ObjectPath) -> Result<Vec<Object>, Fault> {
+    pub async fn list(&self, folder: &ObjectPath) -> Result<(Vec<Object>, Skipped), Fault> {
         self.locations.list(folder, self.context.now()).await
     }
 

@@ -12,6 +12,7 @@ use media_model::{
     location::{MediaInput, ObjectPath},
     task::{NewTask, Orchestration},
 };
+use media_sources::Skipped;
 use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::{error::NodeError, store::View};
 use state_library::{
@@ -43,6 +44,12 @@ const TRIGGER_REFUSED: Condition = Condition::new(
     "/docs/library/tasks.html#if-it-does-not-work",
 );
 
+const TRIGGER_SKIPS_FILES: Condition = Condition::new(
+    "triggerSkipsFiles",
+    "Let the node read them, or rename them. They then get their tasks.",
+    "/docs/library/tasks.html#if-it-does-not-work",
+);
+
 pub(crate) struct Watcher(pub(crate) Tasks);
 
 impl Worker for Watcher {
@@ -70,8 +77,11 @@ impl Watcher {
         memory.remember(tasks.read(move |view| rows::marks(view, id)).await?);
         let since = sightings::watched_since(watch.since, tasks.context.log.now(), is_first);
         let mut is_paused = false;
+        let mut skipped_before = 0;
         loop {
-            let objects = tasks.parts.sources.list(&folder).await?;
+            let (objects, skipped) = tasks.parts.sources.list(&folder).await?;
+            report_skipped(watch.number, &skipped, skipped_before);
+            skipped_before = skipped.count;
             let listing: Vec<_> = objects.iter().map(|it| Sighting::of(it, is_bucket)).collect();
             let forgotten = memory.forget_missing(&listing, tasks.context.log.now());
             for forget in forgotten.chunks(MARKS_MAX) {
@@ -172,6 +182,25 @@ impl Watcher {
         let row = row.await?;
         self.0.submit(&TaskCommand::Create(Box::new(row))).await.map(drop)
     }
+}
+
+/// Tells the operator what the trigger of an orchestration cannot see.
+fn report_skipped(orchestration: u32, skipped: &Skipped, count_before: usize) {
+    let (Skipped { count, example }, number) = (skipped, orchestration.to_string());
+    if *count == 0 {
+        return;
+    }
+
+    if *count > count_before {
+        // Finding: triggerSkipsFiles.
+        tracing::warn!(orchestration, count, example, "a trigger skips files or folders");
+    }
+    TRIGGER_SKIPS_FILES.occurred(
+        &number,
+        format_args!(
+            "The trigger of orchestration {number} skips files or folders, {count} in all: {example}"
+        ),
+    );
 }
 
 impl Tasks {

@@ -16,7 +16,7 @@ use rustix::{
 };
 use storage_io::permissions::with_inherited_umask;
 
-use super::{Entry, OBJECTS_MAX, path::InnerPath};
+use super::{Entry, OBJECTS_MAX, Skipped, path::InnerPath};
 
 /// Names that a listing looks at, of any kind.
 const NAMES_MAX: usize = 4 * OBJECTS_MAX;
@@ -59,13 +59,18 @@ impl Root {
 
     /// The files below a path that were last changed at `settled_ms` or before; `None` if there are
     /// too many.
-    pub(super) fn list(self, path: &InnerPath, settled_ms: u64) -> io::Result<Option<Vec<Entry>>> {
-        let mut walk = Walk { settled_ms, names: 0, found: Vec::new() };
+    pub(super) fn list(
+        self,
+        path: &InnerPath,
+        settled_ms: u64,
+    ) -> io::Result<Option<(Vec<Entry>, Skipped)>> {
+        let mut walk =
+            Walk { settled_ms, names: 0, found: Vec::new(), skipped: Skipped::default() };
         match self.descend(path.names(), false) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             folder => walk.visit(&folder?, path)?,
         }
-        Ok((walk.names <= NAMES_MAX).then_some(walk.found))
+        Ok((walk.names <= NAMES_MAX).then_some((walk.found, walk.skipped)))
     }
 
     fn descend(self, folders: &[String], creates: bool) -> io::Result<OwnedFd> {
@@ -103,10 +108,11 @@ struct Walk {
     settled_ms: u64,
     names: usize,
     found: Vec<Entry>,
+    skipped: Skipped,
 }
 
 impl Walk {
-    /// What vanishes meanwhile, or may not be read, is left out.
+    /// What vanishes meanwhile is left out. What cannot be read or named is noted as skipped.
     fn visit(&mut self, folder: &OwnedFd, path: &InnerPath) -> io::Result<()> {
         for entry in Dir::read_from(folder)? {
             let entry = entry?;
@@ -114,14 +120,36 @@ impl Walk {
             if self.names > NAMES_MAX {
                 break;
             }
-            let name = entry.file_name().to_str().ok().filter(|name| !name.starts_with('.'));
-            let Some((name, path)) = name.and_then(|name| Some((name, path.join(name)?))) else {
+            // Only root may read the `lost+found` of a mounted disk.
+            let name = entry.file_name();
+            if name.to_bytes().starts_with(b".") || name.to_bytes() == b"lost+found" {
+                continue;
+            }
+            let shown = || format!("{path}/{}", name.to_string_lossy());
+            let Ok(name) = name.to_str() else {
+                self.skipped.add(&shown(), "has a name that is not UTF-8");
                 continue;
             };
-            let Ok(stat) = fs::statat(folder, name, AtFlags::SYMLINK_NOFOLLOW) else { continue };
+            let path = match InnerPath::parse(&shown()) {
+                Ok(path) => path,
+                Err(cause) => {
+                    self.skipped.add(&shown(), cause);
+                    continue;
+                }
+            };
+            let stat = match fs::statat(folder, name, AtFlags::SYMLINK_NOFOLLOW) {
+                Ok(stat) => stat,
+                Err(error) => {
+                    self.skip_unreadable(&path, &error.into());
+                    continue;
+                }
+            };
             match FileType::from_raw_mode(stat.st_mode) {
                 FileType::Directory => {
-                    open_child(folder, name).map_or(Ok(()), |child| self.visit(&child, &path))?;
+                    let visited = open_child(folder, name).and_then(|it| self.visit(&it, &path));
+                    if let Err(error) = visited {
+                        self.skip_unreadable(&path, &error);
+                    }
                 }
                 // Copying programs set the time of modification back, but not that of the change.
                 FileType::RegularFile
@@ -133,6 +161,12 @@ impl Walk {
             }
         }
         Ok(())
+    }
+
+    fn skip_unreadable(&mut self, path: &InnerPath, error: &io::Error) {
+        if error.kind() != io::ErrorKind::NotFound {
+            self.skipped.add(&path.to_string(), &format!("cannot be read: {}", error.kind()));
+        }
     }
 }
 
@@ -169,7 +203,7 @@ fn ms(seconds: impl TryInto<u64>, nanoseconds: impl TryInto<u64>) -> u64 {
 mod tests {
     use std::{fs, io::Write as _, os::unix::fs::symlink};
 
-    use super::{InnerPath, Root, is_link};
+    use super::{InnerPath, Root, Skipped, is_link};
 
     fn path(text: &str) -> InnerPath {
         InnerPath::parse(text).unwrap()
@@ -186,7 +220,10 @@ mod tests {
             assert!(is_link(&root().read(&path(text)).unwrap_err()), "{text}");
         }
         assert!(root().draft(path("door").names()).is_err());
-        assert_eq!(root().list(&path(""), u64::MAX).unwrap(), Some(Vec::new()));
+        assert_eq!(
+            root().list(&path(""), u64::MAX).unwrap(),
+            Some((Vec::new(), Skipped::default()))
+        );
         root().draft(&[]).unwrap().publish("file", &path("file")).unwrap();
         assert_eq!(fs::read(outside.path().join("secret")).unwrap(), b"x");
     }
@@ -195,7 +232,7 @@ mod tests {
     fn a_file_is_listed_when_it_is_whole_and_has_settled() {
         let folder = tempfile::tempdir().unwrap();
         let root = || Root::open(folder.path()).unwrap();
-        let list = |settled_ms| root().list(&path("a"), settled_ms).unwrap().unwrap();
+        let list = |settled_ms| root().list(&path("a"), settled_ms).unwrap().unwrap().0;
         drop(root().draft(path("a/b").names()).unwrap());
         assert_eq!(fs::read_dir(folder.path().join("a/b")).unwrap().count(), 0);
         let mut draft = root().draft(path("a/b").names()).unwrap();
@@ -204,5 +241,30 @@ mod tests {
         let written = draft.publish("c.mp4", &path("a/b/c.mp4")).unwrap();
         assert_eq!(list(written.modified_ms - 1), []);
         assert_eq!(list(u64::MAX), [written]);
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn a_listing_says_what_it_cannot_name_or_read() {
+        use std::{
+            ffi::OsStr,
+            os::unix::{ffi::OsStrExt as _, fs::PermissionsExt as _},
+        };
+
+        let folder = tempfile::tempdir().unwrap();
+        let list = || Root::open(folder.path()).unwrap().list(&path(""), u64::MAX).unwrap();
+        for name in [b"caf\xe9.mp4".as_slice(), b".caf\xe9.mp4", b"talk.mp4"] {
+            fs::write(folder.path().join(OsStr::from_bytes(name)), "film").unwrap();
+        }
+        let (found, skipped) = list().unwrap();
+        assert_eq!((found.len(), skipped.count), (1, 1));
+        assert_eq!(skipped.example, "\"caf\u{fffd}.mp4\" has a name that is not UTF-8");
+
+        let closed = folder.path().join("archive");
+        fs::create_dir(&closed).unwrap();
+        fs::set_permissions(&closed, fs::Permissions::from_mode(0o000)).unwrap();
+        let (is_root, (_, skipped)) = (fs::read_dir(&closed).is_ok(), list().unwrap());
+        fs::set_permissions(&closed, fs::Permissions::from_mode(0o700)).unwrap();
+        assert!(is_root || skipped.example == "\"archive\" cannot be read: permission denied");
     }
 }

@@ -35,6 +35,26 @@ pub struct Object {
     pub modified_at: Timestamp,
 }
 
+/// What a listing lacks, because it cannot be read or named.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Skipped {
+    /// The number of such files and folders.
+    pub count: usize,
+    /// One of them with the cause, as a sentence. It is the same in every listing that has them.
+    pub example: String,
+}
+
+impl Skipped {
+    fn add(&mut self, path: &str, cause: &str) {
+        let path = path.trim_start_matches('/').replace(char::is_control, "?");
+        let sentence = format!("\"{path}\" {cause}");
+        if self.count == 0 || sentence < self.example {
+            self.example = sentence;
+        }
+        self.count += 1;
+    }
+}
+
 pub(crate) struct Locations {
     by_name: BTreeMap<String, Location>,
     buckets: Vec<BucketConfig>,
@@ -159,23 +179,25 @@ impl Locations {
         &self,
         folder: &ObjectPath,
         now: Timestamp,
-    ) -> Result<Vec<Object>, Fault> {
+    ) -> Result<(Vec<Object>, Skipped), Fault> {
         let (store, path) = self.resolve(folder, Access::Read)?;
         let found = store.list(&path, now.0.saturating_sub(self.settle_ms)).await;
-        let Some(mut found) = found.map_err(|error| fault(folder, Access::Read, &error))? else {
+        let found = found.map_err(|error| fault(folder, Access::Read, &error))?;
+        let Some((mut found, mut skipped)) = found else {
             let message = format!("{} has more than {OBJECTS_MAX} files", name(folder));
             return Err(Fault::new(FaultKind::TooLarge, message));
         };
         // Consoles of S3 keep a folder as an empty object.
         let is_hidden = |name: &String| name.starts_with('.');
         found.retain(|entry| {
-            let below = InnerPath::parse(&entry.name);
             entry.bytes > 0
-                && below
+                && InnerPath::parse(&entry.name)
+                    .inspect_err(|cause| skipped.add(&entry.name, cause))
                     .is_ok_and(|all| !all.names().iter().skip(path.names().len()).any(is_hidden))
         });
         found.sort_by(|one, other| one.name.cmp(&other.name));
-        Ok(found.into_iter().map(|entry| Object::new(&folder.location, entry)).collect())
+        let objects = found.into_iter().map(|entry| Object::new(&folder.location, entry));
+        Ok((objects.collect(), skipped))
     }
 
     fn resolve(&self, object: &ObjectPath, access: Access) -> Result<(&Store, InnerPath), Fault> {

@@ -11,7 +11,7 @@ use futures_util::{StreamExt as _, stream::BoxStream};
 use storage_io::{Bucket, disk};
 
 use super::{
-    Entry, OBJECTS_MAX,
+    Entry, OBJECTS_MAX, Skipped,
     folder::{self, Root},
     path::InnerPath,
 };
@@ -122,16 +122,17 @@ impl Store {
         &self,
         path: &InnerPath,
         settled_ms: u64,
-    ) -> io::Result<Option<Vec<Entry>>> {
+    ) -> io::Result<Option<(Vec<Entry>, Skipped)>> {
         let found = match self {
             Self::Bucket(bucket) => {
-                Some(bucket.list(&path.to_string(), "", OBJECTS_MAX + 1).await?)
+                let found = bucket.list(&path.to_string(), "", OBJECTS_MAX + 1).await?;
+                Some((found, Skipped::default()))
             }
             Self::Folder(root) => {
                 in_folder(root, path, move |root, path| root.list(path, settled_ms)).await?
             }
         };
-        Ok(found.filter(|found| found.len() <= OBJECTS_MAX))
+        Ok(found.filter(|(found, _)| found.len() <= OBJECTS_MAX))
     }
 }
 
