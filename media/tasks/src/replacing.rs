@@ -33,7 +33,8 @@ impl Tasks {
         }
 
         let history = self.history(target).await?;
-        let steps = repetition::plan(&target.descriptions(), &history, &specs);
+        let repeated = repetition::plan(&target.descriptions(), &history, &specs);
+        let steps = Vec::from_iter(repeated.iter().map(|step| step.spec.clone()));
         if steps.is_empty() {
             return Ok(None);
         }
@@ -43,7 +44,10 @@ impl Tasks {
         present.carry_into(&mut spec);
 
         let id = automatic_task_id(&record.asset, b"repetition");
-        let status = self.first_status(&spec, source_file(record)).await;
+        let mut status = self.first_status(&spec, source_file(record)).await;
+        for (step, repeated) in status.steps.iter_mut().zip(&repeated) {
+            step.has_lost_parameters = repeated.has_lost_parameters;
+        }
         let permit = Permit::exempt(Exemption::Automatic);
         match self.new_row((&id, &record.scope), &spec, status, bytes_left, permit) {
             Err(error) if error.code == ErrorCode::RequestTooLarge => Ok(None),

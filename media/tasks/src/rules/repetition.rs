@@ -96,13 +96,21 @@ fn stays(task: &TaskSpec, step: &StepSpec) -> bool {
     step.export().is_none() && task.origin(step).is_none()
 }
 
+/// A step for a replacement.
+#[derive(Debug)]
+pub(crate) struct RepeatedStep {
+    pub(crate) spec: StepSpec,
+    /// Whether the task that it repeats is forgotten, and its parameters with it.
+    pub(crate) has_lost_parameters: bool,
+}
+
 /// The steps for the replacement of an asset with these `files`, oldest first. It also starts the
 /// `orchestrated` tasks.
 pub(crate) fn plan(
     files: &[&AssetFile],
     history: &History,
     orchestrated: &[TaskSpec],
-) -> Vec<StepSpec> {
+) -> Vec<RepeatedStep> {
     let played = files.iter().rfind(|file| file.role == FileRole::Transcode && file.pinned);
     let mut steps = Vec::new();
     let mut step_of_maker = BTreeMap::new();
@@ -137,7 +145,8 @@ pub(crate) fn plan(
         {
             step_of_maker.insert(maker, index);
             step_of_file.insert(&file.id, index);
-            steps.push(step);
+            let is_known = file.task.as_ref().is_some_and(|task| history.contains_key(task));
+            steps.push(RepeatedStep { spec: step, has_lost_parameters: !is_known });
         }
     }
     steps
@@ -175,8 +184,8 @@ pub(super) fn recipe(
     Some((place, spec.steps.get(place)?.clone()))
 }
 
-/// Tasks are forgotten after a month. Renditions and sprites then get the usual parameters, but
-/// nobody knows any more what was erased.
+/// Tasks are forgotten after a month. Renditions and sprites then get the usual parameters and a
+/// warning, but nobody knows any more what was erased.
 fn usual_step(file: &AssetFile) -> Option<StepSpec> {
     let step = match file.role {
         FileRole::Rendition if !file.erased => Step::Adaptive(Box::default()),
@@ -268,7 +277,7 @@ mod tests {
 
         fn repeated(&self, orchestrated: &[TaskSpec]) -> Vec<(Step, Option<u32>)> {
             let steps = plan(&Vec::from_iter(&self.files), &self.history, orchestrated);
-            steps.into_iter().map(|step| (step.step, step.input_step)).collect()
+            steps.into_iter().map(|it| (it.spec.step, it.spec.input_step)).collect()
         }
     }
 
@@ -399,5 +408,22 @@ mod tests {
 
         lecture.files.iter_mut().for_each(|file| file.erased = true);
         assert_eq!(lecture.repeated(&[]), []);
+    }
+
+    #[test]
+    fn a_step_whose_parameters_are_forgotten_warns_of_that_even_after_a_restart() {
+        let mut lecture = Lecture::default();
+        lecture.make("360p", FileRole::Rendition, task(StepKind::Adaptive, &json!({})));
+        lecture.make("sheet", FileRole::Sprite, task(StepKind::Sprites, &json!({})));
+        lecture.history.remove("sheet");
+        let steps = plan(&Vec::from_iter(&lecture.files), &lecture.history, &[]);
+        assert_eq!(Vec::from_iter(steps.iter().map(|it| it.has_lost_parameters)), [false, true]);
+
+        let spec = task(StepKind::Sprites, &json!({}));
+        let mut status = TaskStatus::new(&spec, LogTime(0));
+        status.steps[0].has_lost_parameters = true;
+        status.restart(LogTime(1));
+        let shown = crate::rules::view::task("TK", LogTime(0).into(), &spec, &status);
+        assert!(shown.steps[0].warnings.concat().contains("default parameters"));
     }
 }

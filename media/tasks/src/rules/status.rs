@@ -65,6 +65,9 @@ pub(crate) struct StepStatus {
     pub(crate) files_omitted: u32,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) warnings: Vec<String>,
+    /// Whether it has default parameters in place of those of the step that it repeats.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) has_lost_parameters: bool,
     pub(crate) report: Option<InspectionReport>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) summary: Option<Summary>,
@@ -238,7 +241,8 @@ impl TaskStatus {
     pub(crate) fn restart(&mut self, now: LogTime) {
         for step in self.steps.iter_mut().filter(|step| step.state != TaskState::Done) {
             let (attempts, ready_at) = (step.attempts, now.into());
-            *step = StepStatus { attempts, ready_at, ..StepStatus::default() };
+            let has_lost_parameters = step.has_lost_parameters;
+            *step = StepStatus { attempts, ready_at, has_lost_parameters, ..StepStatus::default() };
         }
         self.started_at = None;
     }

@@ -14,6 +14,8 @@ use super::{
 
 /// Longer texts among a step's parameters are not shown.
 const TEXT_BYTES_MAX: usize = 4_096;
+const LOST_PARAMETERS: &str = "the task that made these files of the old video is forgotten, so \
+    this step has default parameters; if that task had others, run the step again with them";
 
 /// A task as the log knows it: without the progress of its running steps.
 pub(crate) fn task(id: &str, created_at: Timestamp, spec: &TaskSpec, status: &TaskStatus) -> Task {
@@ -85,6 +87,7 @@ fn abridge(value: &mut Value) {
 fn step((spec, status): (&StepSpec, &StepStatus)) -> TaskStep {
     let mut parameters = parameters(&spec.step);
     parameters.values_mut().for_each(abridge);
+    let lost = status.has_lost_parameters.then(|| LOST_PARAMETERS.to_owned());
     TaskStep {
         kind: spec.step.kind(),
         template: spec.template,
@@ -100,7 +103,7 @@ fn step((spec, status): (&StepSpec, &StepStatus)) -> TaskStep {
         fault: status.fault.clone(),
         files: status.files.clone(),
         files_omitted: status.files_omitted,
-        warnings: status.warnings.clone(),
+        warnings: lost.into_iter().chain(status.warnings.iter().cloned()).collect(),
         report: status.report.clone(),
         summary: status.summary.clone(),
         scenes: status.scenes.clone(),
