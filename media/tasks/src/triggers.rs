@@ -198,7 +198,7 @@ fn report_skipped(orchestration: u32, skipped: &Skipped, count_before: usize) {
     TRIGGER_SKIPS_FILES.occurred(
         &number,
         format_args!(
-            "The trigger of orchestration {number} skips files or folders, {count} in all: {example}"
+            "The trigger of orchestration {number} skips {count} files or folders: {example}"
         ),
     );
 }
