@@ -10,6 +10,7 @@ use platform_auth::secret::Secrets;
 use platform_log::SubmitError;
 use proto::{
     error::{ErrorCode, NodeError},
+    level::Rule,
     store::View,
     time::LogTime,
 };
@@ -110,7 +111,7 @@ impl Tasks {
         self.require_known_fields(spec.steps.iter().map(|step| &step.step))?;
         let document = self.seal(spec, bytes_max)?;
         // Older nodes would derive other ids for the same task.
-        if self.context.log.level().has(proto::level::Rule::RetiredAssetIds) {
+        if self.context.log.level().has(Rule::RetiredAssetIds) {
             status.asset_seed = Some(id::random(""));
         }
         let task = StoredTask {

@@ -164,7 +164,7 @@ scenario("a key that is used again after a deletion creates an asset that the ol
     return id;
   };
   const old = await uploaded();
-  const { token } = await library.ask("POST", `/v1/assets/${old}/playback`, {});
+  const { token } = await library.play(old);
   const status = async (id) => (await fetch(`${shared.node.http}/library/${id}/index.m3u8?${token}`)).status;
   assert.equal(await status(old), 200);
 

@@ -56,7 +56,7 @@ impl MirrorPath {
         }
     }
 
-    /// The id of its asset, whatever the old server is called.
+    /// The ids of its assets, whatever the old server is called.
     pub(crate) fn asset_ids(&self) -> AssetIds {
         mirrored_asset_ids(&self.0)
     }

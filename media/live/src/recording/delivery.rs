@@ -64,7 +64,9 @@ impl<'a> Delivery<'a> {
         is_first: bool,
     ) -> Self {
         let name = format!("{}{}", recorded.name, purpose.suffix());
-        let parts = [spec.task.id.as_bytes(), &epoch.to_be_bytes(), name.as_bytes()];
+        // A task's id comes back with its idempotency key, once the task is forgotten.
+        let created_at = spec.task.created_at.0.to_be_bytes();
+        let parts = [spec.task.id.as_bytes(), &created_at, &epoch.to_be_bytes(), name.as_bytes()];
         Self { node, spec, purpose, recorded, is_first, asset: id::derived("AS", &parts) }
     }
 
