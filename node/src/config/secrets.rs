@@ -31,6 +31,19 @@ const WELL_KNOWN: [&str; 12] = [
     "secret",
     "yoursecret",
 ];
+/// Parts of the samples that tools and tutorials for JWTs publish, written like [`WELL_KNOWN`].
+const PUBLISHED_PHRASES: [&str; 7] = [
+    "stringsecretatleast",
+    "stringsecretthatisatleast",
+    "supersecretjwttoken",
+    "your256bitsecret",
+    "your384bitsecret",
+    "your512bitsecret",
+    "yoursecretkey",
+];
+/// What people run their finger along when a secret must be longer.
+const SEQUENCES: [&str; 3] =
+    ["01234567890", "abcdefghijklmnopqrstuvwxyz", "qwertyuiopasdfghjklzxcvbnm"];
 /// Parts of the examples in this and earlier manuals, written like [`WELL_KNOWN`].
 const EXAMPLE_PHRASES: [&str; 8] = [
     "32bytesforyou",
@@ -268,15 +281,30 @@ fn guessability(secret: &str) -> Option<String> {
     if secret.len() < GUESSABLE_BELOW_BYTES {
         return Some(format!("has {} bytes, fewer than {GUESSABLE_BELOW_BYTES}", secret.len()));
     }
+    if follows_sequences(secret) {
+        return Some("follows the digits, the alphabet or the keyboard".to_owned());
+    }
     let different: std::collections::BTreeSet<u8> = secret.bytes().collect();
     (different.len() < DIFFERENT_BYTES_MIN).then(|| "repeats a few letters".to_owned())
+}
+
+/// Whether at least three in four letters come after their neighbour in one of the [`SEQUENCES`].
+/// In random hexadecimal digits, one in 17 does.
+fn follows_sequences(secret: &str) -> bool {
+    let is_step = |pair: &&[u8]| {
+        SEQUENCES.iter().any(|all| all.as_bytes().windows(2).any(|step| step == *pair))
+    };
+    let steps = plain_letters(secret).as_bytes().windows(2).filter(is_step).count();
+    let letters = secret.chars().filter(|letter| letter.is_alphanumeric()).count();
+    steps > 0 && steps * 4 >= letters * 3
 }
 
 /// Why everybody knows this text, if that is so.
 fn public_text(secret: &str) -> Option<&'static str> {
     let plain = plain_letters(secret);
     let repeats = |word: &&str| plain.replace(*word, "").is_empty();
-    let is_well_known = !plain.is_empty() && WELL_KNOWN.iter().any(repeats);
+    let is_well_known = (!plain.is_empty() && WELL_KNOWN.iter().any(repeats))
+        || PUBLISHED_PHRASES.iter().any(|phrase| plain.contains(phrase));
     placeholder(secret).or_else(|| is_well_known.then_some("is in many examples"))
 }
 
@@ -301,7 +329,9 @@ mod tests {
 
     use serde_json::Value;
 
-    use super::{Config, all_secrets, cluster_secret, placeholder, warnings, weakness};
+    use super::{
+        Config, all_secrets, cluster_secret, guessability, placeholder, warnings, weakness,
+    };
     use crate::config::Flags;
 
     /// Endings of settings that hold the name of a key or a file, or what another service issues.
@@ -370,7 +400,7 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_that_can_be_guessed_has_a_weakness() {
+    fn a_secret_can_be_guessed_if_it_is_short_published_or_a_pattern() {
         for secret in [
             "secret",
             "Change-Me",
@@ -385,11 +415,17 @@ mod tests {
             "a secret made by `openssl rand -hex 32`",
             "0123456789abcdef0123456789abcdef",
             "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa",
+            "your-256-bit-secret",
+            "a-string-secret-at-least-256-bits-long",
+            "12345678901234567890123456789012",
+            "abcdefghijklmnopqrstuvwxyzABCDEF",
+            "qwertyuiopasdfghjklzxcvbnm123456",
         ] {
-            assert!(weakness(secret).is_some(), "{secret}");
+            assert!(guessability(secret).is_some(), "{secret}");
         }
         for secret in [
             "a secret of at least 32 letters, please",
+            "над рекой летит зелёный чайник 1234",
             "9f1c2d6a7b3e4f50817263544a5b6c7d8e9fa0b1c2d3e4f5061728394a5b6c7d",
         ] {
             assert_eq!(weakness(secret), None, "{secret}");
