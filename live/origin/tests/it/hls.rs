@@ -1,9 +1,19 @@
 //! HLS playback tests.
 
-use std::{collections::BTreeMap, net::SocketAddr};
+use std::{collections::BTreeMap, net::SocketAddr, sync::Arc};
 
-use live_core::media::Unit;
-use live_origin::{Hls, StreamRegistry, hls, http};
+use futures_util::future::BoxFuture;
+use live_core::{
+    media::Unit,
+    url_signing::{AccessRules, StreamAccess, sign},
+};
+use live_origin::{
+    Hls, StreamRegistry,
+    clock::unix_s,
+    hls::{self, RelayedFile, RemoteOrigins},
+    http,
+    registry::{self, Publisher},
+};
 use proto::{id::NodeId, media::MediaKind};
 use tokio::net::TcpListener;
 
@@ -157,4 +167,119 @@ async fn a_playlist_goes_on_after_a_reconnect_and_begins_again_after_a_stay_at_a
         assert!(rendition.is_outdated() && !new_rendition.is_outdated());
         before = after;
     }
+}
+
+/// A node whose viewers need a signature.
+struct SignedNode {
+    registry: StreamRegistry,
+    hls: Hls,
+}
+
+/// The one other node that a relay asks.
+struct OtherNode(Hls);
+
+impl RemoteOrigins for OtherNode {
+    fn fetch<'a>(&'a self, _: NodeId, target: &'a str) -> BoxFuture<'a, Option<RelayedFile>> {
+        Box::pin(self.0.answer_node(target))
+    }
+}
+
+impl SignedNode {
+    fn new() -> Self {
+        let rules = AccessRules { keys: vec!["key".to_owned()], ..AccessRules::default() };
+        let access = StreamAccess { push: rules.clone(), play: rules };
+        let registry =
+            StreamRegistry::new(registry::Config { access, ..registry::Config::default() });
+        Self { hls: Hls::new(registry.clone(), hls::Config::default()), registry }
+    }
+
+    /// A link that differs from others by its `number`, with this date if there is one.
+    fn link(&self, number: u64, since_s: Option<u64>) -> String {
+        let query = sign("key", "show", 0xF000_0000 + number);
+        let dated = since_s.map(|since_s| self.registry.dated(&"show".into(), &query, since_s));
+        dated.unwrap_or(query)
+    }
+
+    async fn publish(&self, units: &[Unit]) -> Publisher {
+        let publisher = self.registry.publish_as(&"show".into()).unwrap();
+        self.hls.begin_rendition(&"show".into()).unwrap();
+        for unit in units {
+            publisher.push(unit.clone());
+            tokio::task::yield_now().await;
+        }
+        publisher
+    }
+
+    /// The body under `/live/show` and this path; `None`: it is refused.
+    async fn get(&self, path: &str, link: &str) -> Option<String> {
+        let request = axum::http::Request::get(format!("/live/show{path}?{link}"));
+        let answer = self.hls.answer(request.body(()).unwrap()).await.unwrap();
+        answer.status().is_success().then(|| String::from_utf8_lossy(answer.body()).into_owned())
+    }
+
+    /// The path of the first segment that a link's playlist names.
+    async fn segment(&self, link: &str) -> String {
+        let playlist = self.get("/index.m3u8", link).await.unwrap();
+        let line = playlist.lines().find(|line| !line.starts_with('#')).unwrap();
+        format!("/{}", line.split_once('?').unwrap().0)
+    }
+}
+
+#[tokio::test]
+async fn an_ended_broadcast_opens_only_to_links_from_before_its_end() {
+    let (origin, relay) = (SignedNode::new(), SignedNode::new());
+    relay.hls.set_remote_origins(Arc::new(OtherNode(origin.hls.clone())));
+    let publisher = origin.publish(&parts::stream(5).await).await;
+    relay.registry.set_remote_streams(BTreeMap::from([("show".into(), NodeId(2))]));
+
+    let watching = [origin.link(1, None), origin.link(2, Some(unix_s()))];
+    let unused = origin.link(3, Some(unix_s() - 5));
+    let segment = origin.segment(&watching[0]).await;
+    for link in &watching {
+        assert_eq!(origin.segment(link).await, relay.segment(link).await);
+    }
+    publisher.end();
+    relay.registry.set_remote_streams(BTreeMap::new());
+
+    let forged = format!("{}&txSince=0", origin.link(4, None));
+    let late = [origin.link(2, None), origin.link(5, Some(unix_s())), forged];
+    for node in [&origin, &relay] {
+        for path in [".m3u8", "/all.m3u8", "/index.m3u8", segment.as_str()] {
+            for link in watching.iter().chain([&unused]) {
+                assert!(node.get(path, link).await.is_some(), "{path}?{link}");
+            }
+            for link in &late {
+                assert!(node.get(path, link).await.is_none(), "{path}?{link}");
+            }
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_newcomer_gets_an_interrupted_broadcast_only_when_it_goes_on() {
+    let node = SignedNode::new();
+    let units = parts::stream(5).await;
+    drop(node.publish(&units).await);
+
+    let link = node.link(1, None);
+    let mut asking = std::pin::pin!(node.get("/index.m3u8", &link));
+    assert!(futures_util::FutureExt::now_or_never(&mut asking).is_none());
+    let _publisher = node.publish(&units).await;
+    assert!(asking.await.is_some());
+}
+
+#[tokio::test]
+async fn a_broadcast_that_follows_at_once_has_nothing_of_the_last() {
+    let node = SignedNode::new();
+    let units = parts::stream(5).await;
+    let publisher = node.publish(&units).await;
+    let rendition = node.hls.begin_rendition(&"show".into()).unwrap().segmenter();
+    let segment = node.segment(&node.link(1, None)).await;
+
+    publisher.end();
+    let _publisher = node.publish(&units).await;
+    let link = node.link(2, None);
+    assert_ne!(node.segment(&link).await, segment);
+    assert!(node.get(&segment, &link).await.is_none());
+    assert!(rendition.is_outdated());
 }
