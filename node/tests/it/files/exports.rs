@@ -14,9 +14,12 @@ use state_calls::admissions::verified_identity;
 use zip::ZipArchive;
 
 use super::{describe, download, start, upload};
-use crate::harness::{
-    ChatSocket, Client, HOUR, MINUTE, Node, SECOND, SignalSocket, join_token, new_cmid, now_ms,
-    pass, simulate, skip, text, until, within,
+use crate::{
+    chat::support::{holder, log_in, refusal},
+    harness::{
+        ChatSocket, Client, HOUR, MINUTE, Node, SECOND, SignalSocket, join_token, new_cmid, now_ms,
+        pass, simulate, skip, text, until, within,
+    },
 };
 
 const EXPORT: &str = "/v1/accounts/ada/export";
@@ -223,6 +226,58 @@ fn a_user_gets_one_export_a_day_and_it_ends_after_a_day_or_with_an_erasure() {
         }
         assert_eq!(backend.post(EXPORT, Value::Null).refused().await, (404, 3001));
         until_no_archive(&[node]).await;
+    });
+}
+
+#[test]
+fn the_link_of_a_users_export_ends_with_their_login_and_a_back_ends_does_not() {
+    simulate(async |world| {
+        let node = start(world).await;
+        node.enroll(["ada"]).await;
+        let backend = node.backend();
+        let of_backend = export(&backend).await;
+        backend.post(&format!("{EXPORT}?as=ada"), Value::Null).ok().await;
+        until_state(&node.user("ada"), "ready").await;
+        let as_ada = backend.get(&format!("{EXPORT}?as=ada")).ok().await;
+
+        for (method, path, body) in [
+            ("DELETE", "/v1/sessions/current", Value::Null),
+            ("DELETE", "/v1/sessions", Value::Null),
+            ("PUT", "/v1/accounts/ada/password", json!({ "newPassword": "a long password" })),
+            ("PATCH", "/v1/accounts/ada/state", json!({ "disabled": true })),
+        ] {
+            let ada = holder(&node, &log_in(&node, "ada", "phone").await);
+            let own = ada.get(EXPORT).ok().await;
+            assert_eq!(download(&node, &own["url"]).await.status, 200, "before {path}");
+
+            let caller = if method == "DELETE" { &ada } else { &backend };
+            caller.request(method, path, body).ok().await;
+            assert_eq!(download(&node, &own["url"]).await.status, 403, "after {path}");
+            for export in [&of_backend, &as_ada] {
+                assert_eq!(download(&node, &export["url"]).await.status, 200, "after {path}");
+            }
+        }
+    });
+}
+
+#[test]
+fn the_id_of_an_exports_file_gives_no_user_another_link() {
+    simulate(async |world| {
+        let node = start(world).await;
+        let [ada, bob] = node.enroll(["ada", "bob"]).await;
+        let own = export(&ada).await;
+        let id = own["url"].as_str().unwrap().split('/').nth(3).unwrap();
+
+        for (user, peer) in [(&ada, "bob"), (&bob, "ada")] {
+            let message = json!({ "user": peer, "content": { "file": { "file": { "id": id } } } });
+            for request in [
+                user.get(&format!("/v1/files/{id}")),
+                user.patch("/v1/profile", json!({ "avatar": format!("stoa:{id}") })),
+                user.post("/v1/messages", message),
+            ] {
+                assert_eq!(refusal(request).await, "FileNotFound");
+            }
+        }
     });
 }
 

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::{File, describe, download, start, upload};
 use crate::{
     chat::support::refusal,
-    harness::{ChatSocket, Client, Request, SECOND, pass, simulate},
+    harness::{ChatSocket, Client, Request, SECOND, pass, simulate, text},
 };
 
 fn send(sender: &Client, conversation: &str, file: &File) -> Request {
@@ -120,5 +120,90 @@ fn nobody_signs_up_with_a_sent_file_as_their_avatar() {
         let profile = json!({ "avatar": format!("stoa:{}", file.id) });
         let account = json!({ "user": "eve", "password": "a long password", "profile": profile });
         assert_eq!(refusal(node.anonymous().post("/v1/accounts", account)).await, "FileNotFound");
+    });
+}
+
+/// Tries every request that would make something other than a message's content hold a file.
+async fn assert_bob_cannot_hold(bob: &Client, file: &File) {
+    let address = format!("stoa:{}", file.id);
+    let message = json!({ "user": "cleo", "content": text("hi"), "options": { "data": file.id } });
+    bob.post("/v1/groups", json!({ "id": "own" })).ok().await;
+
+    for request in [
+        bob.patch("/v1/profile", json!({ "custom": { "note": { "value": file.id } } })),
+        bob.patch("/v1/profile", json!({ "avatar": address })),
+        bob.post("/v1/groups", json!({ "id": "new", "avatar": address })),
+        bob.post("/v1/groups", json!({ "id": "new", "custom": { "note": file.id } })),
+        bob.patch("/v1/groups/own", json!({ "avatar": address })),
+        bob.post("/v1/messages", message),
+    ] {
+        assert_eq!(refusal(request).await, "FileNotFound");
+    }
+}
+
+#[test]
+fn a_recipient_does_not_defeat_a_recall_by_naming_the_file() {
+    simulate(async |world| {
+        let node = start(world).await;
+        let [ada, bob, cleo] = node.enroll(["ada", "bob", "cleo"]).await;
+        let file = upload(&ada, "pay.txt", b"payslip").await;
+        send(&ada, "c:ada:bob", &file).ok().await;
+        let link = link_in(&bob, "c:ada:bob").await;
+        assert_bob_cannot_hold(&bob, &file).await;
+
+        // Other texts hold nothing.
+        let address = format!("stoa:{}", file.id);
+        let phone = ChatSocket::connect(&bob, "phone").await;
+        phone.send("cleo", &address).await;
+        phone.ok(json!({ "profileSet": { "name": address, "about": address } })).await;
+        let draft = json!({ "conversation": "c:bob:cleo", "draft": address });
+        phone.ok(json!({ "conversationSet": draft })).await;
+
+        let recall = json!({ "how": "GONE_HOW_RECALLED" });
+        ada.post("/v1/conversations/c:ada:bob/messages/1/withdraw", recall).ok().await;
+        assert_eq!(download(&node, &link).await.status, 403);
+        assert_closed_to(&cleo, "cleo", &file).await;
+        assert!(describe(&ada, &file.id).await["expiresAt"].is_string());
+    });
+}
+
+#[test]
+fn nobody_keeps_anothers_avatar_or_unsent_file_by_naming_it() {
+    for is_avatar in [true, false] {
+        simulate(async move |world| {
+            let node = start(world).await;
+            let [ada, bob, _] = node.enroll(["ada", "bob", "cleo"]).await;
+            let file = upload(&ada, "face.txt", b"face").await;
+            if is_avatar {
+                let profile = json!({ "avatar": format!("stoa:{}", file.id) });
+                ada.patch("/v1/profile", profile).ok().await;
+            }
+
+            describe(&bob, &file.id).await;
+            assert_bob_cannot_hold(&bob, &file).await;
+            assert_eq!(refusal(send(&bob, "c:bob:cleo", &file)).await, "FileNotFound");
+        });
+    }
+}
+
+#[test]
+fn a_profile_is_saved_again_with_the_file_that_a_back_end_or_another_admin_has_set() {
+    simulate(async |world| {
+        let node = start(world).await;
+        let [ada, bob] = node.enroll(["ada", "bob"]).await;
+        let avatar = format!("stoa:{}", upload(&ada, "logo.txt", b"logo").await.id);
+        let profile = json!({ "avatar": avatar });
+
+        let group = json!({ "id": "bob", "kind": "GROUP_KIND_PUBLIC", "members": ["bob"] });
+        ada.post("/v1/groups", group).ok().await;
+        ada.patch("/v1/groups/bob", profile.clone()).ok().await;
+        ada.put("/v1/groups/bob/roles/bob", json!({ "role": "ROLE_ADMIN" })).ok().await;
+        bob.patch("/v1/groups/bob", profile.clone()).ok().await;
+        assert_eq!(refusal(bob.patch("/v1/profile", profile.clone())).await, "FileNotFound");
+
+        node.backend().patch("/v1/profile?as=bob", profile.clone()).ok().await;
+        bob.patch("/v1/profile", profile).ok().await;
+        let shown = ada.get("/v1/profiles?users=bob").ok().await;
+        assert_eq!(download(&node, &shown["profiles"][0]["avatar"]).await.text(), "logo");
     });
 }

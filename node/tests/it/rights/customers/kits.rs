@@ -228,10 +228,14 @@ impl<'a> Kit<'a> {
         let file = acting.get(&format!("/v1/files/{}", file.id)).ok().await;
         self.add(Kind::FileLink, &[seed], Trial::open(&string(&file["url"])));
 
-        let path = format!("/v1/accounts/{name}/export");
-        acting.post(&path, Value::Null).ok().await;
-        let look = async || acting.get(&path).ok().await["url"].as_str().map(str::to_owned);
-        self.add(Kind::ExportLink, &[seed], Trial::open(&until("the export", look).await));
+        self.add(Kind::ExportLink, &[seed], Self::export_link(acting, &name).await);
+    }
+
+    async fn export_link(caller: &Client, user: &str) -> Trial {
+        let path = format!("/v1/accounts/{user}/export");
+        caller.post(&path, Value::Null).ok().await;
+        let look = async || caller.get(&path).ok().await["url"].as_str().map(str::to_owned);
+        Trial::open(&until("the export", look).await)
     }
 
     /// An owned room with what its owner hands on, and a conversation's call.
@@ -360,6 +364,12 @@ impl<'a> Kit<'a> {
             origin: self.name.clone(),
             ties: vec![Tie::Guest(self.number), Tie::Active(self.owner)],
             trial: Trial::get(&token, "/v1/conversations"),
+        });
+        self.credentials.push(Credential {
+            kind: Kind::ExportLink,
+            origin: self.name.clone(),
+            ties: vec![Tie::Guest(self.number), Tie::Active(self.owner), self.model.seed(CLUSTER)],
+            trial: Self::export_link(&self.bearer(&token), &user).await,
         });
 
         let path = format!("/v1/rooms/{room}/invite-links");
