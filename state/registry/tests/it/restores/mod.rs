@@ -1,5 +1,10 @@
 //! The restore of an older backup repeats what a later one has withdrawn.
 
+mod assets;
+mod owners;
+mod people;
+mod telephone;
+
 use core::time::Duration;
 
 use proto::{
@@ -64,6 +69,20 @@ fn user(name: &str) -> UserId {
 fn on_account(replica: &mut Replica, name: &str, action: AccountAction) {
     let action = ChatAction::Account { user: user(name), action };
     replica.apply::<Chat>(&ChatCommand { actor: Actor::Backend { user: None }, action }).unwrap();
+}
+
+fn with_accounts(names: &[&str]) -> Replica {
+    let mut replica = Replica::new(DOMAINS);
+    for name in names {
+        let create = AccountAction::Create {
+            key: ClientKey::default(),
+            credential: Credential::Password("first".into()),
+            profile: Box::default(),
+            rules: ContactRules::default(),
+        };
+        on_account(&mut replica, name, create);
+    }
+    replica
 }
 
 fn create_key(replica: &mut Replica, name: &str) {
@@ -143,16 +162,7 @@ fn operators_keep_their_losses_and_a_removed_one_is_disabled() {
 #[test]
 fn accounts_stay_disabled_and_keep_their_new_passwords() {
     let names = ["deleted", "disabled", "phished", "sound"];
-    let mut replica = Replica::new(DOMAINS);
-    for name in names {
-        let create = AccountAction::Create {
-            key: ClientKey::default(),
-            credential: Credential::Password("first".into()),
-            profile: Box::default(),
-            rules: ContactRules::default(),
-        };
-        on_account(&mut replica, name, create);
-    }
+    let replica = with_accounts(&names);
 
     let second = Credential::Password("second".into());
     let (rows, _) = restored(replica, |replica| {
