@@ -7,7 +7,7 @@ use media_api::{Demand, Error, Permit, Scope, id, invalid};
 use media_library::Change;
 use media_model::{
     FieldError,
-    asset::{AssetSource, NewAsset},
+    asset::{AssetSource, AssetState, NewAsset},
     unit::Seconds,
 };
 use platform_auth::Claims;
@@ -59,8 +59,7 @@ impl Host {
         let node = self.choose_node().await?;
         let mut row = self.new_row(scope, id, &request, &plan);
         if !request.live_only {
-            let ids = id::AssetIds::derived(&[id.as_bytes()]);
-            row.asset = Some(self.parts.library.choose_id(ids).await?);
+            row.asset = Some(self.choose_asset(id).await?);
         }
         row.egress = egress;
         row.provenance = self.context.api.authenticator.provenance(caller);
@@ -77,6 +76,18 @@ impl Host {
             .submit::<Jobs>(&jobs::create::<PageJob>(id, &row.encode(), policy(node)))
             .await?;
         Ok((row, true))
+    }
+
+    /// The id of a new recording's asset. A recording's id comes back with its idempotency key
+    /// once the recording is forgotten, and its finished asset must not be taken for the new one's.
+    async fn choose_asset(&self, id: &str) -> Result<String, NodeError> {
+        let library = &self.parts.library;
+        let asset = library.choose_id(id::AssetIds::derived(&[id.as_bytes()])).await?;
+        if library.record(&asset).await.is_ok_and(|it| it.asset.state != AssetState::Uploading) {
+            let message = format!("this idempotency key has recorded asset {asset}; use another");
+            return Err(NodeError::new(ErrorCode::NameTaken, message));
+        }
+        Ok(asset)
     }
 
     async fn create_asset(

@@ -206,7 +206,9 @@ impl<'a> Snapshotter<'a> {
     async fn store(&self, made: MadeFile, snapshot: &mut LiveSnapshot) -> Result<(), Fault> {
         let (library, Spec { task, scope, .. }) = (&self.node.library, self.spec);
         let series = (snapshot.number / PER_ASSET_MAX).to_be_bytes();
-        let ids = id::AssetIds::derived(&[task.id.as_bytes(), b"snapshots", &series]);
+        // A task's id comes back with its idempotency key, once the task is forgotten.
+        let created_at = task.created_at.0.to_be_bytes();
+        let ids = id::AssetIds::derived(&[task.id.as_bytes(), &created_at, b"snapshots", &series]);
         let asset = library.known_id(ids).await?;
         let blob = library.blobs().store(&made.path).await?;
         let file = AssetFile {
