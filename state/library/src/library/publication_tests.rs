@@ -317,6 +317,19 @@ fn only_a_deletion_on_request_closes_files_and_only_those_that_the_asset_notes()
     }
 }
 
+#[test]
+fn a_deletion_closes_the_middle_piece_of_a_recording_from_level_6() {
+    let replica =
+        &mut with_lesson(add("a", "original", r#","name":"class_1801353600.mp4","at":0"#));
+    let span = ["20270130-233000", "20270131-003000"];
+    let notes = span.map(|start| AssetAction::Publication(PublicationChange::Record(start.into())));
+    change(replica, "lesson", &notes).unwrap();
+    change(replica, "lesson", &[AssetAction::Delete]).unwrap();
+
+    assert!(is_closed(replica, "20270131-000000", None));
+    assert!(!is_closed(replica, "20270131-001500", None));
+}
+
 fn is_closed(replica: &Replica, start: &str, egress: Option<&str>) -> bool {
     let file = RecordedStart { start: start.into(), egress: egress.map(Into::into) };
     super::is_closed(&replica.rows, "class", &file)

@@ -116,10 +116,14 @@ pub(super) fn close_files(tx: &mut Transaction<'_>, asset: &Asset) {
         && tx.level.has(Rule::DeletionEndsTimeShift)
     {
         let mut files = NOTED.get(tx, asset.id.as_bytes()).unwrap_or_default();
-        // Of the files from before level 7, only the first and the last are known.
-        for start in [&span.first, &span.last] {
-            if !files.iter().any(|file| file.start == *start) {
-                files.insert(RecordedStart { start: start.clone(), egress: None });
+        // Of the files from before level 7, the first and the last are known, and the others until
+        // the pieces are joined.
+        let pieces = piece_starts(asset, &descriptions(&rows::files(tx, &asset.id)));
+        let pieces = pieces.into_iter().map(|ms| Utc::from_unix_ms(ms).compact());
+        let between = pieces.filter(|start| (&span.first..=&span.last).contains(&start));
+        for start in between.chain([span.first.clone(), span.last.clone()]) {
+            if !files.iter().any(|file| file.start == start) {
+                files.insert(RecordedStart { start, egress: None });
             }
         }
 
@@ -201,22 +205,28 @@ fn hides_original(file: &Value) -> bool {
     }
 }
 
-/// The files of an asset that notes none. Until the pieces of a recording are joined, each is an
-/// original with a place `at`, named `STREAM_SECONDS.mp4` after its start. `None`: it is a clip.
+/// The files of an asset that notes none. `None`: it is a clip.
 fn inferred(asset: &Asset, files: &[Value]) -> Option<RecordedSpan> {
-    let originals = files.iter().filter(|file| text(file, "role") == "original");
-    let is_joined = originals.clone().next().is_none();
+    let is_joined = !files.iter().any(|file| text(file, "role") == "original");
     if is_joined || asset.publication.replacements > 0 {
         return Some(RecordedSpan::around(asset.created_at.0, asset.changed_at.0));
     }
 
+    let starts = piece_starts(asset, files);
+    Some(RecordedSpan::between(*starts.iter().min()?, *starts.iter().max()?))
+}
+
+/// When the pieces of a recording began, in milliseconds. Until they are joined, each is an
+/// original with a place `at`, named `STREAM_SECONDS.mp4` after its start.
+fn piece_starts(asset: &Asset, files: &[Value]) -> Vec<u64> {
+    let originals = files.iter().filter(|file| text(file, "role") == "original");
     let pieces = originals.filter(|original| original.get("at").is_some_and(Value::is_number));
     let starts = pieces.filter_map(|piece| {
         let name = text(piece, "name").strip_prefix(asset.spec.stream.as_str())?;
         let seconds: u32 = name.strip_prefix('_')?.strip_suffix(".mp4")?.parse().ok()?;
         Some(u64::from(seconds) * 1_000)
     });
-    Some(RecordedSpan::between(starts.clone().min()?, starts.max()?))
+    starts.collect()
 }
 
 fn text<'a>(file: &'a Value, field: &str) -> &'a str {
