@@ -459,6 +459,11 @@ fn opus_beside_a_stream_is_on_its_timeline_and_bounded() {
     assert_eq!(heard.len(), 50);
     log.push_opus(opus(17_000));
     assert_eq!(log.follow(BEGAN, &mut tail).unwrap().opus.len(), 1);
+
+    log.on_ended(BEGAN);
+    log.on_resumed(BEGAN);
+    let of_next = log.follow(BEGAN, &mut UnitReader::default()).unwrap();
+    assert!(of_next.is_empty(), "the next broadcast's first viewer gets nothing of this one");
 }
 
 #[test]

@@ -88,13 +88,14 @@ impl GopCache {
         };
         let sealed = (chunk..open).filter_map(|at| self.chunk(at)).flat_map(|chunk| chunk.units());
         fresh.units.extend(sealed.chain(self.open.units()).skip(known).cloned());
-        // Opus is produced on demand, so cached frames may be stale.
+        // Opus is produced on demand, so cached frames may be stale, or of the last broadcast.
         let begins_at = fresh.units.iter().find_map(|unit| match unit {
             Unit::Frame(frame) if is_newcomer => Some(frame.dts),
             _ => None,
         });
         let opus = self.opus.after(tail.opus);
-        fresh.opus.extend(opus.filter(|frame| Some(frame.dts) >= begins_at).cloned());
+        let is_fresh = |frame: &&Frame| begins_at.map_or(!is_newcomer, |at| frame.dts >= at);
+        fresh.opus.extend(opus.filter(is_fresh).cloned());
         *tail = UnitReader {
             next: Some((open, self.open.units().len())),
             opus: self.opus.first + self.opus.frames.len() as u64,

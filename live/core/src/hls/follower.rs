@@ -73,7 +73,8 @@ impl Segmenter {
         let (segment, sequence) = self.segment_at(at)?;
         let mut next = Self::new(before.settings, wall_ms);
         // Files keep their bytes, also when two beginnings fall into one millisecond.
-        next.session = format!("{wall_ms:x}.{:x}", segment.number);
+        next.session = format!("{}{wall_ms:x}.{:x}", before.secret, segment.number);
+        next.secret.clone_from(&before.secret);
         (next.next_number, next.discontinuity_sequence) = (segment.number, sequence);
         (next.target_s, next.has_parts) = (self.target_s, self.has_parts);
         next.first_wall_ms = Some(segment.wall_ms);

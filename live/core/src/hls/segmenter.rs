@@ -79,6 +79,8 @@ pub struct Segmenter {
     pub(super) settings: Settings,
     /// The prefix of all file names. It holds the start time, so that a restart reuses no name.
     pub(super) session: String,
+    /// What `session` begins with.
+    pub(super) secret: String,
     muxer: SegmentMuxer,
     /// Whole segments, oldest first: the retired ones, then the listed ones.
     pub(super) segments: VecDeque<Segment>,
@@ -148,6 +150,7 @@ impl Segmenter {
         Self {
             settings,
             session: format!("{wall_ms:x}"),
+            secret: String::new(),
             muxer: SegmentMuxer::new(),
             segments: VecDeque::new(),
             retired: 0,
@@ -165,6 +168,15 @@ impl Segmenter {
             track_change: None,
             ended: false,
         }
+    }
+
+    /// Puts a random number into all file names. Caches keep files beyond their broadcast, and give
+    /// them to any viewer of the stream's name who can guess theirs.
+    #[must_use]
+    pub fn with_secret(mut self, secret: u64) -> Self {
+        self.secret = format!("{secret:016x}");
+        self.session.insert_str(0, &self.secret);
+        self
     }
 
     /// Takes the next unit, which arrived at `wall_ms`. Returns whether the live edge has moved.

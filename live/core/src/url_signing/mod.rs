@@ -115,6 +115,13 @@ impl AccessRequest<'_> {
         u64::from_str_radix(value(self.query, "txTime")?, 16).ok()
     }
 
+    /// Its `txSecret` and `txSince`, whether or not they are genuine.
+    #[must_use]
+    pub fn signature_and_date(&self) -> Option<(&str, Option<&str>)> {
+        let (secret, _) = signature_in(self.query)?;
+        Some((secret, value(self.query, "txSince")))
+    }
+
     /// The [`Self::parameters`] as a query, which may be shown to a back end.
     #[must_use]
     pub fn unsigned_query(&self) -> String {

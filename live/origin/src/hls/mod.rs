@@ -3,9 +3,10 @@
 //! Playlists and files are plain HTTP with names that never change their meaning, so a CDN or cache
 //! answers all but the first viewer. Requests for upcoming media block, up to
 //! [`Config::waiting_max`] at a time. The streams of other nodes are segmented there, and `relay`
-//! fetches their files.
+//! fetches their files. `late_links` decides who may finish a broadcast that has ended.
 
 mod hot_segments;
+mod late_links;
 mod relay;
 mod relay_cache;
 mod renditions;
@@ -33,7 +34,7 @@ use platform_http_core::files::{FileAnswer, Files};
 use proto::id::StreamName;
 
 pub(crate) use self::serve::{CACHE_LATEST, file, main_playlist, rendition_file, response};
-use self::{relay::RelayCaches, stream_segmenter::StreamSegmenter};
+use self::{late_links::KnownLinks, relay::RelayCaches, stream_segmenter::StreamSegmenter};
 pub use self::{
     relay::{Captions, RelayedFile, RemoteOrigins},
     renditions::{RenditionSegmenter, RenditionWriter, Renditions},
@@ -50,7 +51,7 @@ pub const PATH_PREFIX: &str = "/live/";
 
 /// Streams that begin are found within this time.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// How long an ended stream stays available, so that viewers can finish it.
+/// How long an ended stream stays available, so that its viewers can finish it.
 const KEPT_AFTER_END: Duration = Duration::from_secs(60);
 
 /// HLS configuration.
@@ -106,6 +107,7 @@ struct HlsInner {
     captions: OnceLock<Weak<dyn Captions>>,
     remote_origins: OnceLock<Arc<dyn RemoteOrigins>>,
     relay_caches: Mutex<RelayCaches>,
+    known_links: Mutex<KnownLinks>,
 }
 
 impl Hls {
@@ -124,6 +126,7 @@ impl Hls {
             captions: OnceLock::new(),
             remote_origins: OnceLock::new(),
             relay_caches: Mutex::default(),
+            known_links: Mutex::default(),
         });
         if config.always {
             spawn::task(follow_all(Arc::downgrade(&shared)));
@@ -208,7 +211,8 @@ impl Hls {
         let mut drops = DropReport::new(self.shared.registry.clone(), name.clone(), Output::Hls);
         let began_here = !viewer.is_copy();
         while let Some(chunk) = viewer.next().await {
-            let is_watched = making.idle_for(self.shared.clock.now()) <= idle;
+            let now = self.shared.clock.now();
+            let is_watched = making.idle_for(now) <= idle;
             // The new origin numbers its segments higher. If the publisher came back and this
             // numbering went on, players would see their playlist go backwards.
             let has_moved = (began_here && viewer.is_copy()) || making.tenure.is_over();
@@ -232,6 +236,7 @@ impl Hls {
             let is_from_call =
                 chunk.has_opus() && source().is_none_or(|it| it == PublisherSource::EGRESS);
             let found = making.push(&viewer.units(&chunk), viewer.behind(), window, is_from_call);
+            making.on_fed(now);
             drops.add([viewer.take_dropped(), making.take_dropped()]);
             let change = making.track_change().filter(|_| has_players);
             if (found, change) != fault {
@@ -243,7 +248,16 @@ impl Hls {
         making.end();
         drops.add([making.take_dropped()]);
         drop(drops);
-        tokio::time::sleep(KEPT_AFTER_END).await;
+        // The links of the next broadcast must not find this one, wherever that is published.
+        let until_next = async {
+            loop {
+                tokio::time::sleep(POLL_INTERVAL).await;
+                if self.shared.registry.is_running(name.as_str()) {
+                    break;
+                }
+            }
+        };
+        let _none_began = tokio::time::timeout(KEPT_AFTER_END, until_next).await;
         self.forget(&name, &making);
     }
 

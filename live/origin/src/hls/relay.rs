@@ -154,7 +154,7 @@ impl Hls {
     /// [`Self::answer`] does not check again.
     ///
     /// # Errors
-    /// Access is denied.
+    /// Access is denied, or no broadcast has run since the viewer's link was made.
     pub async fn admit(&self, stream: &str, mut request: Parts) -> Result<(String, Parts), Error> {
         let stream = serve::admit(self, stream, &StreamRequest::of(&request)).await?.into_owned();
         request.extensions.insert(Admitted);
@@ -252,7 +252,9 @@ impl Hls {
                 let kept_for = request.kept_for(answer.as_ref());
                 (answer, kept_for)
             };
-            if let Some(answer) = cache.get_or_fetch(&target, fetching).await {
+            // What was fetched after a broadcast's end is not for the viewers of the next.
+            let key = format!("{}{target}", self.shared.registry.is_running(request.stream));
+            if let Some(answer) = cache.get_or_fetch(&key, fetching).await {
                 return Ok(Some(answer));
             }
 

@@ -60,8 +60,8 @@ impl Hls {
 }
 
 impl RenditionSegmenter {
-    /// Whether the publisher has been at another node since this began, and is back. Its playlist
-    /// would then go backwards for players.
+    /// Whether another broadcast has begun since this did, or the publisher has been at another
+    /// node and is back. Its playlist would then go backwards for players.
     #[must_use]
     pub fn is_outdated(&self) -> bool {
         self.0.tenure.is_over()

@@ -129,10 +129,14 @@ pub(crate) async fn rendition_file(
     if let Some(relayed) = hls.relay(stream, &[rendition, name], asked).await {
         return relayed;
     }
-    let (_, query) = open(hls, stream, asked)?;
+    let (source, query) = open(hls, stream, asked)?;
     let renditions = hls.renditions().filter(|_| is_rendition(rendition));
     let renditions = renditions.ok_or_else(Error::not_found)?;
     let making = renditions.watch(&stream.into(), rendition).await?.0;
+    // That of an earlier broadcast is kept until it is idle.
+    if making.tenure != source.tenure {
+        return Err(Error::not_found());
+    }
     if name != "index.m3u8" {
         let found = media_file(hls, &making, name).await;
         return found.inspect(|file| count_bytes(hls, stream, asked, file));
@@ -201,7 +205,7 @@ pub(super) async fn admit<'a>(
     hls: &Hls,
     stream: &'a str,
     asked: &'a StreamRequest<'_>,
-) -> Result<Cow<'a, str>, StreamError> {
+) -> Result<Cow<'a, str>, Error> {
     if asked.is_admitted {
         return Ok(Cow::Borrowed(stream));
     }
@@ -213,7 +217,11 @@ pub(super) async fn admit<'a>(
 
     let stream = grant.stream.map_or(Cow::Borrowed(stream), |own| Cow::Owned(own.to_string()));
     // The last segments of a stream outlast its end, but not its ban.
-    if hls.shared.registry.is_banned(&stream) { Err(StreamError::NotFound) } else { Ok(stream) }
+    if hls.shared.registry.is_banned(&stream) {
+        return Err(StreamError::NotFound.into());
+    }
+    hls.refuse_late_link(&stream, &request).await?;
+    Ok(stream)
 }
 
 /// The stream's segmenter, and the query of an admitted request.

@@ -1,6 +1,7 @@
 //! HLS segmenter of one stream, shared between its writer task and request handlers.
 
 use std::{
+    hash::{BuildHasher as _, RandomState},
     sync::atomic::{AtomicBool, AtomicU64, Ordering},
     time::Duration,
 };
@@ -28,22 +29,27 @@ pub(super) struct StreamSegmenter {
     edge: watch::Sender<LiveEdge>,
     /// Time of the last request, in microseconds of the clock.
     asked_us: AtomicU64,
+    /// Time of the latest media, likewise.
+    fed_us: AtomicU64,
     was_requested: AtomicBool,
     /// The latest that was asked for.
     playlist: Mutex<Option<SharedPlaylist>>,
     /// Its frequently requested files.
     pub(super) hot_segments: HotSegments,
-    /// Once that is over, players have seen the higher numbers of another node's segments.
+    /// Once that is over, another broadcast has begun, or players have seen the higher numbers of
+    /// another node's segments.
     pub(super) tenure: Tenure,
 }
 
 impl StreamSegmenter {
     pub(super) fn new(settings: Settings, tenure: Tenure) -> Self {
-        let segmenter = Segmenter::new(settings, unix_ms());
+        let segmenter =
+            Segmenter::new(settings, unix_ms()).with_secret(RandomState::new().hash_one(0));
         Self {
             edge: watch::Sender::new(segmenter.edge()),
             segmenter: RwLock::new(segmenter),
             asked_us: AtomicU64::new(0),
+            fed_us: AtomicU64::new(0),
             was_requested: AtomicBool::new(false),
             playlist: Mutex::default(),
             hot_segments: HotSegments::default(),
@@ -67,6 +73,14 @@ impl StreamSegmenter {
 
     pub(super) fn idle_for(&self, now: Instant) -> Duration {
         now.since(Instant(self.asked_us.load(Ordering::Relaxed)))
+    }
+
+    pub(super) fn on_fed(&self, now: Instant) {
+        self.fed_us.store(now.0, Ordering::Relaxed);
+    }
+
+    pub(super) fn unfed_for(&self, now: Instant) -> Duration {
+        now.since(Instant(self.fed_us.load(Ordering::Relaxed)))
     }
 
     pub(super) fn edge(&self) -> LiveEdge {

@@ -31,7 +31,7 @@
 //! first socket times out, dropping its publisher leaves the stream live.
 //!
 //! Codemap: `stream` state of one stream; `publisher` write handle; `viewer` read handles;
-//! `drop_report` frames that outputs leave out; `tenure` a stream's time on this node; `access`
+//! `drop_report` frames that outputs leave out; `tenure` a broadcast on this node; `access`
 //! signatures and stream keys; `remote_streams` pulls from other nodes; `claims` one publisher in
 //! the cluster; `admission` the back end's approval, which `hls_answers` remembers; `bans`;
 //! `failover` inputs and switchers; `eviction` and `seats` disconnecting publishers and viewers;
@@ -91,6 +91,7 @@ use parking_lot::{Mutex, RwLock};
 use proto::{id::StreamName, time::Instant};
 use tokio::sync::{broadcast, watch};
 
+pub(crate) use self::drop_report::DropReport;
 pub use self::{
     access::KeySource,
     admission::ClientName,
@@ -109,6 +110,7 @@ pub use self::{
     publisher::Publisher,
     remote_streams::RemotePull,
     stream::{FaultStage, StreamFault},
+    tenure::Tenure,
     viewer::{FrameReader, Viewer},
     viewer_list::{Departure, LeaveReason, ListedViewer, ViewerInquiry},
 };
@@ -120,7 +122,6 @@ use self::{
     stream::Stream,
     viewer::ReaderKind,
 };
-pub(crate) use self::{drop_report::DropReport, tenure::Tenure};
 use crate::{clock::Clock, supervisor::TranscoderPool};
 
 /// Most faults that wait for a subscriber; beyond it the subscriber misses the oldest.
@@ -380,6 +381,9 @@ impl StreamRegistry {
             return Err(StreamError::Busy);
         }
 
+        if cache.is_over(now) {
+            stream.arrivals.count();
+        }
         cache.on_resumed(now);
         // Still under the lock, so that the former publisher cannot write into the resumed stream.
         let ticket = stream.pass_to(pull.is_some());

@@ -12,6 +12,7 @@ use std::{
     time::Duration,
 };
 
+use live_core::gop_cache::BROKEN_FOR_MAX;
 use proto::{
     id::{NodeId, StreamName},
     time::Instant,
@@ -128,6 +129,28 @@ impl StreamRegistry {
 
         let is_here = self.shared.streams.read().get(name).is_some_and(|it| it.is_published());
         (!is_here).then_some(node)
+    }
+
+    /// Whether a stream has a publisher, here or on another node.
+    pub(crate) fn is_running(&self, name: &str) -> bool {
+        let is_here = self.shared.streams.read().get(name).is_some_and(|it| it.is_published());
+        is_here || self.shared.remote.read().streams.contains_key(name)
+    }
+
+    /// How long ago another node has stopped announcing a stream, if that is remembered.
+    pub(crate) fn unannounced_for(&self, name: &str) -> Option<Duration> {
+        let (_, until) = *self.shared.remote.read().former.get(name)?;
+        Some(self.shared.clock.now().since(until)).filter(|ago| *ago < FORMER_FOR)
+    }
+
+    /// Fails unless viewers still wait for a stream's publisher. Another node does not announce
+    /// whether its stream has ended or was interrupted.
+    pub(crate) fn check_resumable(&self, name: &str) -> Result<(), StreamError> {
+        match self.unannounced_for(name) {
+            Some(ago) if ago < BROKEN_FOR_MAX => Ok(()),
+            Some(_) => Err(StreamError::Ended),
+            None => self.playable_here(&name.into()).map(drop),
+        }
     }
 
     /// Forgets a stream's former origin. Returns whether another node has it, or had it last.

@@ -1,18 +1,18 @@
-//! Tells what was made of a stream before its publisher went to another node from what came after.
+//! Tells what was made of one broadcast on this node from what is made of the next of its name.
 
 use std::sync::{
     Arc,
     atomic::{AtomicUsize, Ordering},
 };
 
-/// Counts how often a stream's publisher has come to this node from another.
+/// Counts how often a stream has begun again after its end, or has come here from another node.
 #[derive(Debug, Default)]
 pub(super) struct Arrivals(Arc<AtomicUsize>);
 
-/// A stream's time on this node. It lasts through reconnects, until the publisher has been at
-/// another node and is back.
+/// A broadcast's time on this node. It lasts through reconnects, until the next broadcast begins or
+/// the publisher has been at another node and is back.
 #[derive(Clone, Debug)]
-pub(crate) struct Tenure {
+pub struct Tenure {
     arrivals: Arc<AtomicUsize>,
     number: usize,
 }
@@ -33,5 +33,11 @@ impl Tenure {
     /// Whether a later one has begun.
     pub(crate) fn is_over(&self) -> bool {
         self.arrivals.load(Ordering::Relaxed) != self.number
+    }
+}
+
+impl PartialEq for Tenure {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.arrivals, &other.arrivals) && self.number == other.number
     }
 }

@@ -291,8 +291,9 @@ impl Viewer {
         self.stream.is_copy()
     }
 
-    /// The stream's present time on this node.
-    pub(crate) fn tenure(&self) -> Tenure {
+    /// The present broadcast's time on this node.
+    #[must_use]
+    pub fn tenure(&self) -> Tenure {
         self.stream.arrivals.tenure()
     }
 

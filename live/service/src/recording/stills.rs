@@ -13,7 +13,11 @@ use axum::{
     routing::get,
 };
 use bytes::Bytes;
-use live_origin::{Error, Hls, StreamRegistry, http::viewer_route, registry::StreamError};
+use live_origin::{
+    Error, Hls, StreamRegistry,
+    http::viewer_route,
+    registry::{StreamError, Tenure},
+};
 use parking_lot::Mutex;
 use platform_http::endpoint::{Anonymous, Endpoint, Endpoints};
 use proto::{error::ErrorCode, id::StreamName};
@@ -42,7 +46,8 @@ struct Stills {
     worker: Option<Arc<std::path::Path>>,
     /// Apart from those of recordings, whose screenshots viewers must not hold up.
     turns: Semaphore,
-    recent: Mutex<HashMap<StreamName, Still>>,
+    /// Each with its broadcast.
+    recent: Mutex<HashMap<StreamName, (Tenure, Still)>>,
 }
 
 /// The route. It decodes with the same program as the screenshots of `jobs`.
@@ -87,8 +92,9 @@ impl Stills {
         // Before the look at what is kept: a stream that has ended shows nothing any more.
         let viewer = self.registry.read_for_viewers(&stream)?;
 
+        let tenure = viewer.tenure();
         let mut recent = self.recent.lock();
-        if let Some(still) = recent.get(&stream) {
+        if let Some((_, still)) = recent.get(&stream).filter(|(of, _)| *of == tenure) {
             return Ok(still.clone());
         }
         if recent.len() >= STILLS_MAX {
@@ -96,7 +102,7 @@ impl Stills {
             return Err(StreamError::Full.into());
         }
         let (made, still) = watch::channel(None);
-        recent.insert(stream.clone(), still.clone());
+        recent.insert(stream.clone(), (tenure.clone(), still.clone()));
         drop(recent);
 
         // A task of its own, so that a client who hangs up does not make the next begin again.
@@ -113,7 +119,10 @@ impl Stills {
             made.send_replace(Some(jpeg));
 
             sleep(KEPT_FOR).await;
-            stills.recent.lock().remove(&stream);
+            let mut recent = stills.recent.lock();
+            if recent.get(&stream).is_some_and(|(of, _)| *of == tenure) {
+                recent.remove(&stream);
+            }
         });
         Ok(still)
     }

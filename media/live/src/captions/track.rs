@@ -53,7 +53,8 @@ impl Track {
             return 0;
         };
         let is_watched = unknown < listed.len() && unknown <= UNWATCHED_AFTER;
-        let has_restarted = time.start < self.newest;
+        // The next broadcast of the name may go on with the time line, but not with any segment.
+        let has_restarted = time.start < self.newest || unknown == listed.len();
         self.cues.retain(|(shown, _)| shown.end > time.start && !has_restarted);
         self.newest = time.start;
         let from = if self.next.0 == task { self.next.1 } else { 0 };
@@ -117,6 +118,7 @@ mod tests {
         assert_eq!(advance(&mut track, 9, 18, 3), "17.000 --> 21.000 &lt;2  ");
         assert_eq!((track.file("8").unwrap(), track.file("10")), (HEADER.into(), None));
         assert_eq!(advance(&mut track, 10, 0, 4), "01.000 --> 05.000 &lt;3  ", "a new time line");
+        assert_eq!(advance(&mut track, 20, 2, 4), "", "another broadcast");
     }
 
     #[test]

@@ -221,6 +221,16 @@ impl StreamRegistry {
         Ok(Grant { stream: grant.stream.or(of_rule), ..grant })
     }
 
+    /// What tells the links to a stream apart. Where the back end decides, a link is whatever it
+    /// was asked about.
+    pub(crate) fn link_hash(&self, stream: &str, request: &AccessRequest<'_>) -> u64 {
+        let admission = &self.shared.admission;
+        let viewer = admission
+            .reviewer(Action::Play)
+            .map(|_| (request.address.map(Network::of_subscriber), admission.viewer_hash(request)));
+        admission.hasher.hash_one((stream, request.signature_and_date(), viewer))
+    }
+
     async fn remembered_grant(
         &self,
         back_end: &dyn BackEnd,
