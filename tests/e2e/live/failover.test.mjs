@@ -150,6 +150,21 @@ scenario(
   },
 );
 
+scenario("a rerun leaves a deleted asset within seconds, however much it has read ahead", shared, async ({ room }) => {
+  const rerun = `/v1/streams/${room}/rerun`;
+  const upload = async (file) => (await library().upload(await file)).id;
+  const sparse = film("sparse.mp4", { seconds: 60, video: "testsrc2=s=160x90:r=5", audio: null });
+  const [slides, green] = await Promise.all([sparse, videoOf("green", 10)].map(upload));
+  const onAir = async () => (await library().ask("GET", rerun)).status.asset;
+  await library().ask("PUT", rerun, { assets: [slides, green] });
+  await until("the first asset", async () => (await onAir()) === slides);
+
+  await library().ask("DELETE", `/v1/assets/${slides}`);
+  await until("the next asset", async () => (await onAir()) === green, 6000);
+  assert.match((await library().ask("GET", rerun)).status.fault, new RegExp(`skipped ${slides}`));
+  await library().ask("DELETE", rerun);
+});
+
 scenario("neither a slate nor a rerun shows what the asset's own viewers do not get", shared, async ({ room }) => {
   const { id } = await library().upload(await film("draft.mp4", { seconds: 1, size: "160x90" }), { publish: "manual" });
   const assertRefused = async (cause) => {

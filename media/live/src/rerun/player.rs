@@ -1,6 +1,6 @@
 //! Runs the job of a rerun: publishes what its reader brings, in real time.
 
-use std::{future::pending, time::Duration};
+use std::{future::pending, mem, time::Duration};
 
 use live_core::{
     failover::Input,
@@ -20,12 +20,12 @@ use state_machine::jobs::{Job, JobId};
 use state_streams::stream_sessions;
 use tokio::{
     sync::{Semaphore, mpsc, watch},
-    time::{Instant, sleep, sleep_until},
+    time::{Instant, sleep, sleep_until, timeout},
 };
 
 use super::{
     job::{FileIndex, RerunJob, RerunReport, RerunSpec},
-    reader::{RerunPiece, RerunReader},
+    reader::{RerunPiece, RerunReader, fault_of, files_of},
 };
 
 /// Reruns that one node plays at once. Each holds the index of a file, of up to 32 MiB.
@@ -36,6 +36,10 @@ const AHEAD_MAX: usize = 8;
 const LAST_FRAME_US: u64 = 40_000;
 /// Between two reports, however short the files are.
 const REPORT_GAP_MIN: Duration = Duration::from_secs(1);
+/// Between two checks whether the asset on air may still be shown.
+const CHECK_EVERY: Duration = Duration::from_secs(2);
+/// The pause behind an asset that was cut off. It covers frames that are decoded before their time.
+const CUT_GAP: Duration = Duration::from_millis(250);
 
 /// Plays this node's reruns.
 pub(super) struct RerunPlayer {
@@ -84,26 +88,62 @@ impl RerunPlayer {
         let needs_audio = !self.is_mute(&attempt.name);
         publisher.until_read().await;
         let earlier = attempt.checkpoint.as_ref();
-        let first = earlier.map_or_else(FileIndex::default, |report| report.file);
-        let from_ms = earlier.map_or(0, |it| self.log.now().0.saturating_sub(it.began_at.0));
+        let mut first = earlier.map_or_else(FileIndex::default, |report| report.file);
+        let mut from_ms = earlier.map_or(0, |it| self.log.now().0.saturating_sub(it.began_at.0));
         let skipped = earlier.and_then(|report| report.skipped.clone());
 
-        let (pieces, read_ahead) = mpsc::channel(AHEAD_MAX);
-        let reader = RerunReader { library: &self.library, spec, needs_audio, pieces };
-        let reading = async {
-            let read = reader.read(first, Time::from_ms(from_ms)).await;
-            read.map_err(|fault| AttemptEnd::Retry(fault.message))
-        };
         let (reports, unsaved) = watch::channel(None);
-        let publishing = self.publish(attempt.epoch, publisher, read_ahead, &reports, skipped);
+        let playing = async {
+            loop {
+                let (pieces, ahead) = mpsc::channel(AHEAD_MAX);
+                let reader = RerunReader { library: &self.library, spec, needs_audio, pieces };
+                let from = Time::from_ms(mem::take(&mut from_ms));
+                let reading = async move {
+                    reader.read(first, from).await.map_err(|fault| AttemptEnd::Retry(fault.message))
+                };
+                let publishing =
+                    self.publish(attempt.epoch, publisher, ahead, &reports, skipped.clone());
+                // What was read ahead is dropped. The next reader is refused the asset too, and so
+                // reports and skips it.
+                first = tokio::select! {
+                    played = async { tokio::try_join!(reading, publishing) } => break played,
+                    file = self.until_withdrawn(spec, reports.subscribe()) => file,
+                };
+                sleep(CUT_GAP).await;
+                publisher.splice(CUT_GAP, false);
+            }
+        };
         let played = tokio::select! {
-            played = async { tokio::try_join!(reading, publishing) } => played,
+            played = playing => played,
             () = save(attempt, unsaved) => return AttemptEnd::Release,
         };
         match played {
             Ok(((), None)) => AttemptEnd::Done(()),
             Ok(((), Some(skipped))) => AttemptEnd::GiveUp(skipped),
             Err(end) => end,
+        }
+    }
+
+    /// Ends with the file on air once its asset is deleted or withheld. It goes by the clock,
+    /// because few frames may last for minutes. A cluster without a leader cannot say, and its
+    /// shows go on.
+    async fn until_withdrawn(
+        &self,
+        spec: &RerunSpec,
+        mut reports: watch::Receiver<Option<RerunReport>>,
+    ) -> FileIndex {
+        // The sender outlasts this.
+        let _first_frame = reports.changed().await;
+        loop {
+            let on_air = reports.borrow_and_update().as_ref().map(|report| report.file);
+            if let Some(file) = on_air
+                && let Some(id) = spec.settings.assets.get(file.asset)
+                && let Err(refusal) = files_of(&self.library, &spec.scope, id).await
+                && !fault_of(refusal).kind.is_transient()
+            {
+                return file;
+            }
+            let _next_file = timeout(CHECK_EVERY, reports.changed()).await;
         }
     }
 

@@ -1,6 +1,6 @@
 //! Reads the assets of a rerun ahead of their time, so that a slow store stalls no viewer.
 
-use std::{collections::VecDeque, mem, ops::Range, time::Duration};
+use std::{collections::VecDeque, mem, ops::Range};
 
 use bytes::Bytes;
 use live_core::{
@@ -19,10 +19,6 @@ use super::job::{FileIndex, RerunSpec};
 /// A batch ends with so many units, which are about half a second, or with so many bytes.
 const BATCH_UNITS_MAX: usize = 40;
 const BATCH_BYTES_MAX: usize = 2 << 20;
-/// An asset that is deleted or blocked while it plays is skipped after so many batches at most.
-const CHECK_EVERY_BATCHES: usize = 8;
-/// That check may take so long. It is less than the player has in hand.
-const CHECK_WITHIN: Duration = Duration::from_millis(500);
 /// The least that is read from the store at once.
 const WINDOW_BYTES: u64 = 512 << 10;
 /// Reads that are kept: the audio and the video of one moment may lie far apart.
@@ -83,7 +79,8 @@ impl RerunReader<'_> {
     }
 
     async fn read_asset(&self, id: &str, first: FileIndex, mut from: Time) -> Result<(), Fault> {
-        for (piece, stored) in self.files(id).await?.iter().enumerate().skip(first.piece) {
+        let files = files_of(self.library, &self.spec.scope, id).await.map_err(fault_of)?;
+        for (piece, stored) in files.iter().enumerate().skip(first.piece) {
             self.send(RerunPiece::File(FileIndex { piece, ..first })).await;
             self.read_file(stored, mem::take(&mut from)).await?;
         }
@@ -96,7 +93,7 @@ impl RerunReader<'_> {
         let mut demuxer = Demuxer::open_at(stored.file.bytes, from);
         let mut silence = self.needs_audio.then(SilenceFiller::default);
 
-        for batch in 1_usize.. {
+        loop {
             let mut units = Vec::new();
             let mut batch_bytes = 0;
             while units.len() < BATCH_UNITS_MAX
@@ -114,28 +111,9 @@ impl RerunReader<'_> {
             self.send(RerunPiece::Units(units)).await;
 
             if demuxer.wanted().is_none() {
-                break;
-            }
-            if batch.is_multiple_of(CHECK_EVERY_BATCHES) {
-                self.check_still_there(&stored.asset).await?;
+                return Ok(());
             }
         }
-        Ok(())
-    }
-
-    /// A cluster without a leader cannot say, and its shows go on.
-    async fn check_still_there(&self, id: &str) -> Result<(), Fault> {
-        match tokio::time::timeout(CHECK_WITHIN, self.files(id)).await {
-            Ok(Err(fault)) if !fault.kind.is_transient() => Err(fault),
-            Ok(_) | Err(_) => Ok(()),
-        }
-    }
-
-    async fn files(&self, id: &str) -> Result<Vec<StoredFile>, Fault> {
-        files_of(self.library, &self.spec.scope, id).await.map_err(|error| match error.code {
-            ErrorCode::AssetWithheld => Fault::new(FaultKind::SourceRefused, error.message),
-            _ => error.into(),
-        })
     }
 
     async fn send(&self, piece: RerunPiece) {
@@ -161,6 +139,14 @@ impl BlobWindows<'_> {
         self.windows.truncate(WINDOWS_MAX - 1);
         self.windows.push_front(window);
         bytes.ok_or_else(|| Fault::new(FaultKind::Truncated, "its file ends too early"))
+    }
+}
+
+/// What a refusal of [`files_of`] means for a rerun that plays.
+pub(super) fn fault_of(error: NodeError) -> Fault {
+    match error.code {
+        ErrorCode::AssetWithheld => Fault::new(FaultKind::SourceRefused, error.message),
+        _ => error.into(),
     }
 }
 
