@@ -74,6 +74,8 @@ pub struct Restoring {
     pub backed_up_at: LogTime,
     /// The time of the restore.
     pub now: LogTime,
+    /// Random bits, from which the changes can make new secrets.
+    pub random: u128,
 }
 
 /// As [`restore`], with changes that `amend` makes of the backup's rows.
@@ -125,7 +127,8 @@ fn restore_into(
     let membership = StoredMembership::new(header.last, membership);
     let header = Header { membership, ..header };
     let now = LogTime(clock::unix_ms());
-    let restoring = Restoring { level: needed, backed_up_at: LogTime(header.at), now };
+    let backed_up_at = LogTime(header.at);
+    let restoring = Restoring { level: needed, backed_up_at, now, random: rand::random() };
     let mut batch = store.read(|rows| amend(rows, restoring))??;
     machine::put_header(&mut batch, &header).map_err(io::Error::other)?;
     machine::put_used(&mut batch, id);

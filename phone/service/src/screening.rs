@@ -112,8 +112,10 @@ impl Phone {
         }
         let (trunk, is_readable) = self.describe::<pb::SipInboundTrunkInfo>(entry);
         if !is_readable {
-            let cause =
-                format!("the password of {id} was set under another sip.secret; set it again");
+            let cause = format!(
+                "the password of {id} was set under another sip.secret or ended by a restore; \
+                 set it again"
+            );
             return Err(Refusal::new(503, "password", cause));
         }
         if is_open(&trunk) && !self.config.open_trunks {

@@ -1,21 +1,36 @@
-//! The rights that accounts have lost between an older backup and a later one.
+//! The rights that accounts and members have lost between an older backup and a later one.
 
-use alloc::vec::Vec;
+use alloc::{collections::BTreeSet, vec::Vec};
 
 use proto::{
-    im::{Account, AccountState, UserId, command::AccountAction},
-    store::{Batch, Overlay, View},
+    im::{
+        Account, AccountState, ConversationId, Group, GroupId, Member, Role, UserId,
+        command::{AccountAction, GroupAction},
+        group::Ban,
+    },
+    store::{Batch, Overlay, View, space},
+    time::LogTime,
 };
 
 use crate::{
     key::{self, Key, table},
-    tx,
+    session, tx,
 };
 
 /// Whether a row is an account or its credential.
 #[must_use]
 pub fn is_account_row(key: &[u8]) -> bool {
-    matches!(key, [proto::store::space::IM, table::ACCOUNT | table::CREDENTIAL, ..])
+    matches!(key, [space::IM, table::ACCOUNT | table::CREDENTIAL, ..])
+}
+
+/// Whether this module reads a row of the later backup.
+#[must_use]
+pub fn needs_row(key: &[u8]) -> bool {
+    is_account_row(key)
+        || matches!(key, [space::IM, table::DEVICE | table::BLOCK, ..])
+        || matches!(key, [space::IM, table::GROUP | table::BAN | table::MUTE, ..])
+        // The members of groups, but not those of private conversations.
+        || matches!(key, [space::IM, table::MEMBER, b'g', ..])
 }
 
 /// All accounts.
@@ -42,8 +57,12 @@ pub fn withdrawals(
     } else if own.epoch < account.epoch {
         actions.push(AccountAction::RevokeAll);
     } else {
-        let ended = own.sessions.iter().filter(|session| !account.sessions.contains(session));
-        actions.extend(ended.map(|session| AccountAction::Logout { session: *session }));
+        // A login that has changed since would accept a refresh token that is spent.
+        for (id, device) in session::devices(rows, user) {
+            if tx::read(later, &key::device(user, &id)).as_ref() != Some(&device) {
+                actions.push(AccountAction::Logout { session: device.session });
+            }
+        }
     }
 
     if let Some(credential) = tx::read(later, &key::credential(user))
@@ -52,6 +71,116 @@ pub fn withdrawals(
         actions.push(AccountAction::SetCredential { credential, keep_only: None });
     }
     actions
+}
+
+/// The blocks that `later` has and `rows` lack, each as its owner and the blocked user.
+#[must_use]
+pub fn blocks(rows: &dyn View, later: &dyn View) -> Vec<(UserId, UserId)> {
+    let prefix = Key::of(table::BLOCK).bytes();
+    let mut blocks = tx::keys(later, &prefix, usize::MAX, |rest| rest.user().zip(rest.user()));
+    blocks.retain(|(owner, peer)| {
+        rows.get(key::block(owner, peer).bytes()).is_none()
+            && has_account(rows, owner)
+            && has_account(rows, peer)
+    });
+    blocks
+}
+
+/// The groups that `later` has not dismissed. The others come back as they were.
+#[must_use]
+pub fn lasting_groups(later: &dyn View) -> Vec<GroupId> {
+    let prefix = Key::of(table::GROUP).bytes();
+    let groups: Vec<(GroupId, Group)> =
+        tx::rows(later, &prefix, usize::MAX, |rest| GroupId::try_from(rest.text()?).ok());
+    groups.into_iter().filter(|(_, group)| group.dismissed_at.is_none()).map(|(id, _)| id).collect()
+}
+
+/// The actions that take from users what they have lost in a group of `later`, each with the user
+/// who loses by it. An account that was deleted keeps its groups, as it keeps its other data.
+#[must_use]
+pub fn group_withdrawals(
+    rows: &dyn View,
+    later: &dyn View,
+    id: &GroupId,
+    now: LogTime,
+) -> Vec<(UserId, GroupAction)> {
+    let both = tx::read(rows, &key::group(id)).zip(tx::read(later, &key::group(id)));
+    let both = both.filter(|(own, new)| own.created_at == new.created_at);
+    let channel = tx::read(rows, &key::channel(id));
+    // A channel follows its community, except that a private one has members of its own.
+    let follows = channel.as_ref().is_some_and(|channel| !channel.is_private);
+    let Some((own, new)) = both.filter(|_| !follows) else { return Vec::new() };
+
+    let mut actions = Vec::new();
+    if let (Some(owner), Some(to)) = (own.owner, new.owner)
+        && owner != to
+        && has_account(later, &owner)
+    {
+        actions.push((owner, GroupAction::Transfer { to }));
+    }
+    actions.extend(losses_of_members(rows, later, id, now));
+    actions.extend(bans(rows, later, id, now));
+    if channel.is_some() {
+        actions.retain(|(_, action)| matches!(action, GroupAction::Remove { .. }));
+    }
+    actions
+}
+
+fn losses_of_members(
+    rows: &dyn View,
+    later: &dyn View,
+    id: &GroupId,
+    now: LogTime,
+) -> Vec<(UserId, GroupAction)> {
+    let conversation = ConversationId::Group(id.clone());
+    let prefix = key::of_conversation(table::MEMBER, &conversation);
+    let members: Vec<(UserId, Member)> = tx::rows(rows, &prefix, usize::MAX, |rest| rest.user());
+
+    let mut actions = Vec::new();
+    for (user, own) in members.into_iter().filter(|(user, _)| has_account(later, user)) {
+        let new = tx::read(later, &key::member(&conversation, &user));
+        // A mute outlasts its membership.
+        let muted_until = new.as_ref().map(|new| new.muted_until);
+        if let Some(until) = muted_until.or_else(|| tx::read(later, &key::mute(id, &user)))
+            && until > own.muted_until.max(now)
+        {
+            actions.push((user.clone(), GroupAction::Mute { user: user.clone(), until }));
+        }
+
+        let action = match new {
+            None => GroupAction::Remove { users: BTreeSet::from([user.clone()]), ban_until: None },
+            Some(new) if own.role == Role::Admin && new.role == Role::Member => {
+                GroupAction::SetRole { user: user.clone(), role: Role::Member }
+            }
+            Some(_) => continue,
+        };
+        actions.push((user, action));
+    }
+    actions
+}
+
+fn bans(
+    rows: &dyn View,
+    later: &dyn View,
+    id: &GroupId,
+    now: LogTime,
+) -> Vec<(UserId, GroupAction)> {
+    let end = |ban: &Ban| ban.until.unwrap_or(LogTime(u64::MAX));
+    let prefix = key::of_group(table::BAN, id);
+    let mut bans: Vec<(UserId, Ban)> = tx::rows(later, &prefix, usize::MAX, |rest| rest.user());
+    bans.retain(|(user, ban)| {
+        let banned_until =
+            tx::read(rows, &key::ban(id, user)).map_or(now, |own| end(&own).max(now));
+        end(ban) > banned_until && has_account(rows, user)
+    });
+
+    let action =
+        |(user, ban): (UserId, Ban)| (user.clone(), GroupAction::Ban { user, until: ban.until });
+    bans.into_iter().map(action).collect()
+}
+
+fn has_account(rows: &dyn View, user: &UserId) -> bool {
+    tx::read(rows, &key::account(user)).is_some_and(|it| it.state != AccountState::Deleted)
 }
 
 /// Raises the epoch of an account to at least `epoch`, so that no revoked epoch comes again.

@@ -22,10 +22,9 @@ use state_chat::{ChatRows, KeyedRequest};
 use crate::{
     Domain, Tick, Transaction,
     application_sweep::{ROWS_EACH, Sweep, first_text},
-    application_table::ApplicationTable,
+    chat_restore,
     endings::{self, Thing},
     jobs::{self, JobKind, JobPolicy, Jobs},
-    restore::report,
 };
 
 /// Accounts, relations, groups and conversations.
@@ -153,35 +152,14 @@ impl Domain for Chat {
     }
 
     fn shows_withdrawals(key: &[u8]) -> bool {
-        state_chat::restore::is_account_row(key)
+        state_chat::restore::needs_row(key)
     }
 
     fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
-        // The accounts of a deleted application rest with it, so that one resume brings all back.
-        let applications = ApplicationTable::read(later);
-        let mut accounts = state_chat::restore::accounts(later);
-        accounts.retain(|(user, _)| !applications.is_deleted(user.as_str()));
-
-        let mut disabled = 0_usize;
-        let mut logged_out = 0_usize;
-        for (user, account) in accounts {
-            let actions = state_chat::restore::withdrawals(tx, later, &user, &account);
-            match actions.first() {
-                None => continue,
-                Some(AccountAction::SetState { .. }) => disabled += 1,
-                Some(_) => logged_out += 1,
-            }
-            for action in actions {
-                let action = ChatAction::Account { user: user.clone(), action };
-                let actor = Actor::Backend { user: None };
-                let _cannot_fail = Self::apply(tx, ChatCommand { actor, action });
-            }
-            state_chat::restore::raise_epoch(tx.rows, &user, account.epoch, tx.batch);
-        }
-
-        let mut changes = report("accounts that were disabled or deleted are disabled", disabled);
-        changes.extend(report("accounts keep their later logouts and passwords", logged_out));
-        changes
+        // Accounts come last, since a disabled one can neither block nor become an owner.
+        let groups = chat_restore::repeat_in_groups(tx, later);
+        let blocks = chat_restore::repeat_blocks(tx, later);
+        [chat_restore::repeat_for_accounts(tx, later), groups, blocks].concat()
     }
 
     fn due(tick: &Tick<'_>) -> Vec<ChatCommand> {

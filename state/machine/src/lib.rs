@@ -42,6 +42,7 @@ pub mod call_message;
 pub mod callback_kind;
 pub mod callback_table;
 pub mod chat;
+mod chat_restore;
 pub mod dates;
 mod domain;
 pub mod egress;

@@ -160,6 +160,18 @@ pub fn stored_title(rows: &dyn View, room: &RoomName) -> Option<String> {
     OWNERSHIPS.get(rows, meeting.as_bytes()).map(|ownership| ownership.title)
 }
 
+/// The ownership of a room, for code that has rows and no [`State`].
+#[must_use]
+pub fn stored(rows: &dyn View, room: &RoomName) -> Option<Ownership> {
+    OWNERSHIPS.get(rows, room.as_str().as_bytes())
+}
+
+/// Whether a row is an ownership.
+#[must_use]
+pub fn is_ownership_row(row: &[u8]) -> bool {
+    row.starts_with(&OWNERSHIPS.prefix())
+}
+
 /// Stores an ownership.
 pub fn save(tx: &mut Transaction<'_>, ownership: Ownership) {
     OWNERSHIPS.put(tx, ownership.room.as_str().as_bytes(), &ownership);

@@ -22,7 +22,8 @@ pub fn needs_row(domains: Registry, key: &[u8]) -> bool {
 }
 
 /// Adds to `batch` the changes that take from `rows` all rights that `later` lacks. `level` is that
-/// of `rows`, and `at` lies after both backups. Returns a sentence about each change.
+/// of `rows`, `at` lies after both backups, and new links are made of `random`. Returns a sentence
+/// about each change.
 ///
 /// # Errors
 /// The rows are damaged.
@@ -32,10 +33,12 @@ pub fn repeat(
     later: &dyn View,
     at: LogTime,
     level: Level,
+    random: u128,
     batch: &mut Batch,
 ) -> Result<Vec<String>, RestoreError> {
     let mut state = Arc::new(State::read(&Overlay { base: rows, batch })?);
     let mut tx = Transaction::new(domains, rows, at, level, &mut state, batch);
+    tx.restore_random = random;
     Ok(domains.iter().flat_map(|domain| (domain.repeat_withdrawals)(&mut tx, later)).collect())
 }
 

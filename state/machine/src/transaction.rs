@@ -43,6 +43,8 @@ pub struct Transaction<'a> {
     pub moving_from: Option<RoomName>,
     /// The ingress whose participant is moved, between its departure and its join.
     pub(crate) moving_ingress: Option<IngressId>,
+    /// Random bits of a restore. A command has none, since all replicas must apply it alike.
+    pub restore_random: u128,
     /// The makers behind the request whose command this is, if it may make something lasting.
     pub(crate) provenance: Provenance,
     /// The domain of the log entry, as opposed to those that it calls.
@@ -87,6 +89,7 @@ impl<'a> Transaction<'a> {
             moving_data_blobs: Vec::new(),
             moving_from: None,
             moving_ingress: None,
+            restore_random: 0,
             provenance: Provenance::default(),
             command_tag: None,
             state,

@@ -1,6 +1,6 @@
 //! What was erased or withdrawn after a backup, as far as the later backups of its location know.
 
-use std::io;
+use std::{fmt::Display, io};
 
 use cluster_raft::Restoring;
 use proto::store::{Batch, Memory, View};
@@ -14,6 +14,19 @@ use super::{
     warn,
 };
 use crate::output::{quantity, say};
+
+/// "Withdrawals after an older backup" in docs/reference/operating.md has the same list.
+const NOT_REPEATED: &[&str] = &[
+    "all that were made after the newest backup",
+    "those within a group or an application that was deleted later",
+    "bans and blocks of accounts that this backup lacks",
+    "transfers of rooms and streams to accounts that this backup lacks, or that are at their limit",
+    "ended friendships, removed push targets, and deleted dispatch rules without a PIN",
+    "mutes and bans in a live chat, and what hosts have decided for one meeting",
+    "stricter settings of groups, rooms and accounts, and an asset's encryption, marks or new video",
+    "deleted messages and chat files, whose links work again until they expire",
+    "the use of a signed upload, a verification code or the setup link, until it expires",
+];
 
 /// The rows of a later backup that show its erasures and its rights.
 pub(super) struct LaterBackup {
@@ -65,16 +78,22 @@ impl LaterBackup {
                 .map_err(io::Error::other)?;
         }
 
-        let at = restoring.now.max(restoring.backed_up_at);
-        let changes = restore::repeat(domains, rows, &self.rows, at, restoring.level, &mut batch)
+        let Restoring { level, backed_up_at, now, random } = *restoring;
+        let at = now.max(backed_up_at);
+        let changes = restore::repeat(domains, rows, &self.rows, at, level, random, &mut batch)
             .map_err(|_| io::Error::other("the rows of rooms cannot be read"))?;
         if !changes.is_empty() {
-            let list = changes.join("\n  ");
-            say(&format!("{shown} has revocations, which this restore keeps:\n  {list}"))
-                .map_err(io::Error::other)?;
+            say_list(&format!("{shown} has revocations, which this restore keeps:"), &changes)?;
         }
+        say_list("a restore does not repeat these withdrawals:", NOT_REPEATED)?;
         Ok(batch)
     }
+}
+
+/// [`say`] escapes line breaks, so each item needs a call of its own.
+fn say_list(heading: &str, items: &[impl Display]) -> io::Result<()> {
+    say(heading).map_err(io::Error::other)?;
+    items.iter().try_for_each(|item| say(&format!("  {item}"))).map_err(io::Error::other)
 }
 
 async fn read_rows(backup: &Stored, domains: Registry) -> anyhow::Result<Memory> {

@@ -154,7 +154,8 @@ impl PhoneService {
                     (trunk, true) => Ok(trunk),
                     (_, false) => {
                         let text = format!(
-                            "the password of {id} was set under another sip.secret; set it again"
+                            "the password of {id} was set under another sip.secret or ended by a \
+                             restore; set it again"
                         );
                         Err(NodeError::new(ErrorCode::PreconditionFailed, text).into())
                     }

@@ -128,7 +128,8 @@ impl PhoneService {
         let (mut message, is_readable) = self.0.describe::<T>(&entry);
         change(&mut message);
         if !is_readable && message.fields().secret.is_none_or(|secret| secret.is_empty()) {
-            let text = "its password or PIN was set under another sip.secret, so the update must set it again";
+            let text = "its password or PIN was set under another sip.secret or ended by a \
+                        restore, so the update must set it again";
             return Err(NodeError::new(ErrorCode::PreconditionFailed, text).into());
         }
         self.store(message, entry.revision + 1, Appendix::of(&entry)).await

@@ -4,12 +4,13 @@
 //!
 //! Codemap: `model` rows and commands; `rows` tables and queries; `owners` who may own, and what
 //! ends with that; `recordings` those that hosts have started; `streams`;
-//! `recording_links`; this file a room's life.
+//! `recording_links`; `restore` what an older backup must not bring back; this file a room's life.
 
 mod model;
 mod owners;
 mod recording_links;
 mod recordings;
+mod restore;
 mod rows;
 mod streams;
 #[cfg(test)]
@@ -33,9 +34,7 @@ use state_machine::{
     chat::ChatChange,
     endings::{self, Thing},
     hosting::{self, MeetingRules},
-    owned_room_table,
-    restore::report,
-    standing_table,
+    owned_room_table, standing_table,
 };
 pub use state_machine::{
     owned_room_table::{OwnerPolicy, Ownership, ROOMS_OF_ACCOUNT_MAX},
@@ -152,16 +151,11 @@ impl Domain for OwnedRooms {
     }
 
     fn shows_withdrawals(key: &[u8]) -> bool {
-        key.starts_with(&rows::ROOMS.prefix())
-            || streams::is_stream_row(key)
-            || recording_links::is_link_row(key)
+        restore::needs_row(key)
     }
 
     fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
-        let count = keep_later_codes(tx, later)
-            + streams::end_replaced(tx, later)
-            + recording_links::remove_ended(tx, later);
-        report("links and stream keys that their owners have replaced or revoked stay ended", count)
+        restore::repeat(tx, later)
     }
 
     fn follow_ending(tx: &mut Transaction<'_>, thing: &Thing) {
@@ -345,35 +339,17 @@ fn take_spare_code(tx: &mut Transaction<'_>, name: &RoomName) {
 
     // The code must go even then. The tokens that it has given last six hours at most.
     let _remembers_too_many = end_short_link(tx, name);
-    rows::erase(tx, &owner, &room);
+    set_code(tx, &owner, room, spare);
+}
 
-    // Another room may have drawn the spare code since.
-    let mut code = spare;
+/// Gives a room this code, or the next free one if another room has drawn it.
+fn set_code(tx: &mut Transaction<'_>, owner: &UserId, room: OwnedRoom, mut code: LinkCode) {
+    rows::erase(tx, owner, &room);
     while of_code(tx, code).is_some() {
         code = code.next();
     }
     let revision = room.revision.saturating_add(1);
-    rows::insert(tx, &owner, &OwnedRoom { code, revision, ..room });
-}
-
-/// Gives each room the code that it has in a `later` backup, and returns the number of changes.
-fn keep_later_codes(tx: &mut Transaction<'_>, later: &dyn View) -> usize {
-    let mut count = 0;
-    for OwnedRoom { room: name, code, .. } in rows::ROOMS.list(later, &[], usize::MAX) {
-        let owner = tx.state().owned_rooms.get(name.as_str()).map(|own| own.owner.clone());
-        let room = get(tx, &name).filter(|own| own.code != code);
-        let (Some(owner), Some(room)) = (owner, room) else { continue };
-
-        if of_code(tx, code).is_some() {
-            take_spare_code(tx, &name);
-        } else {
-            rows::erase(tx, &owner, &room);
-            let revision = room.revision.saturating_add(1);
-            rows::insert(tx, &owner, &OwnedRoom { code, revision, ..room });
-        }
-        count += 1;
-    }
-    count
+    rows::insert(tx, owner, &OwnedRoom { code, revision, ..room });
 }
 
 fn end_short_link(tx: &mut Transaction<'_>, room: &RoomName) -> Result<(), NodeError> {

@@ -220,7 +220,7 @@ fn review_all_of(tx: &mut Transaction<'_>, owner: &UserId) {
 }
 
 /// Suspends a room, or ends its suspension, as its owner's right demands.
-fn review(tx: &mut Transaction<'_>, room: &RoomName) {
+pub(super) fn review(tx: &mut Transaction<'_>, room: &RoomName) {
     let table = &tx.state().owned_rooms;
     let Some(ownership) = table.get(room.as_str()).cloned() else { return };
     let is_suspended = !may_own(tx, table.policy(), &ownership.owner);

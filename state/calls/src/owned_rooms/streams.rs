@@ -28,6 +28,7 @@ use super::{
     LinkCode, OwnedRoomEvent, OwnedRooms, OwnerPolicy, check_title, code_is_taken, may_own, owners,
     recording_links,
     recordings::{DELETE_EVERY, RECORDING_ARRIVES_WITHIN},
+    restore::has_account,
 };
 
 /// Most owned streams. Each takes one of the cluster's rows of stream details.
@@ -232,15 +233,32 @@ pub(super) fn is_stream_row(row: &[u8]) -> bool {
     row.starts_with(&STREAMS.prefix())
 }
 
-/// Ends the keys and links in whose place a `later` backup has others, and returns their number.
-pub(super) fn end_replaced(tx: &mut Transaction<'_>, later: &dyn View) -> usize {
-    let mut ended = Vec::new();
+/// Gives streams to the owners that they have in a `later` backup, and returns their number.
+pub(super) fn repeat_transfers(tx: &mut Transaction<'_>, later: &dyn View) -> usize {
+    let mut count = 0;
     for new in STREAMS.list(later, &[], usize::MAX) {
-        let Some(own) = stream(tx, new.stream.as_str()) else { continue };
-        if own.key.is_some() && own.key != new.key {
+        let Some(mut own) = stream(tx, new.stream.as_str()) else { continue };
+        if own.owner != new.owner
+            && has_account(tx, &new.owner)
+            && set_owner(tx, &mut own, new.owner).is_ok()
+        {
+            save(tx, &own);
+            count += 1;
+        }
+    }
+    count
+}
+
+/// Ends the keys and links that a `later` backup lacks, and returns their number.
+pub(super) fn end_withdrawn(tx: &mut Transaction<'_>, later: &dyn View) -> usize {
+    let mut ended = Vec::new();
+    for own in STREAMS.list(tx, &[], usize::MAX) {
+        let new = stream(later, own.stream.as_str());
+        let (later_key, later_link) = new.map_or((None, None), |new| (new.key, new.link));
+        if own.key.is_some() && own.key != later_key {
             ended.push(Thing::StreamKey(own.stream.clone()));
         }
-        if own.link.is_some() && own.link != new.link {
+        if own.link.is_some() && own.link != later_link {
             ended.push(Thing::StreamLink(own.stream));
         }
     }
@@ -342,18 +360,26 @@ fn change(
         OwnedStreamAction::Transfer { to, .. } if to == own.owner => return Ok(()),
         OwnedStreamAction::Transfer { to, key: stream_key } => {
             owners::check_transfer(tx, user, &own.owner, &to)?;
-            check_account_has_space(tx, &to)?;
-
-            let name = own.stream.as_str();
-            STREAMS_BY_OWNER.remove(tx, &key(&[own.owner.as_str(), name]));
-            STREAMS_BY_OWNER.put(tx, &key(&[to.as_str(), name]), &own.stream);
-            recording_links::transfer_all_of(tx, name, &to);
+            set_owner(tx, &mut own, to)?;
             // The caller does not get the key, so the key does not end with the caller's rights.
             endings::forget(tx, &Thing::StreamKey(own.stream.clone()));
-            own = OwnedStream { owner: to, key: Some(stream_key), request: None, ..own };
+            own.key = Some(stream_key);
         }
     }
     save(tx, &own);
+    Ok(())
+}
+
+/// The caller saves the stream.
+fn set_owner(tx: &mut Transaction<'_>, own: &mut OwnedStream, to: UserId) -> Result<(), NodeError> {
+    check_account_has_space(tx, &to)?;
+
+    let name = own.stream.as_str();
+    STREAMS_BY_OWNER.remove(tx, &key(&[own.owner.as_str(), name]));
+    STREAMS_BY_OWNER.put(tx, &key(&[to.as_str(), name]), &own.stream);
+    recording_links::transfer_all_of(tx, name, &to);
+    own.owner = to;
+    own.request = None;
     Ok(())
 }
 

@@ -398,7 +398,7 @@ fn the_restore_of_an_older_backup_keeps_the_later_short_link() {
 
     let mut batch = proto::store::Batch::new();
     let at = replica.at + DAY;
-    state_machine::restore::repeat(DOMAINS, &rows, &replica.rows, at, Level::MAX, &mut batch)
+    state_machine::restore::repeat(DOMAINS, &rows, &replica.rows, at, Level::MAX, 7, &mut batch)
         .unwrap();
     rows.write(batch);
     assert_eq!(codes.map(|code| of_code(&rows, code)), [None, Some(room)]);

@@ -32,17 +32,19 @@ mod rows;
 #[cfg(test)]
 mod tests;
 
-use alloc::{vec, vec::Vec};
+use alloc::{string::String, vec, vec::Vec};
 
 use proto::{
     error::{ErrorCode, NodeError},
     im::{self, AccountState},
     level::{Level, Rule},
+    store::View,
 };
 use state_machine::{
     Domain, Growth, State, Tick, Transaction,
     chat::ChatChange,
     jobs::{self, Job, JobId, JobKind, JobPolicy, Jobs},
+    restore::report,
 };
 
 pub use self::{
@@ -169,6 +171,18 @@ impl Domain for Sms {
                 _ => {}
             }
         }
+    }
+
+    fn shows_withdrawals(key: &[u8]) -> bool {
+        phones::shows_withdrawals(key) || opt_outs::is_opt_out_row(key)
+    }
+
+    fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+        [
+            report("accounts lose the phone numbers that they gave up", phones::repeat(tx, later)),
+            report("later opt-outs from SMS are kept", opt_outs::repeat(tx, later)),
+        ]
+        .concat()
     }
 
     fn due(tick: &Tick<'_>) -> Vec<SmsCommand> {

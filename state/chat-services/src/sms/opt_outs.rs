@@ -91,6 +91,19 @@ pub(super) fn on_start(tx: &mut Transaction<'_>, number: Digest) {
     }
 }
 
+pub(super) fn is_opt_out_row(row: &[u8]) -> bool {
+    row.starts_with(&OPT_OUTS.prefix())
+}
+
+/// Adds the opt-outs of a `later` backup, and returns how many of them are new.
+pub(super) fn repeat(tx: &mut Transaction<'_>, later: &dyn View) -> usize {
+    let mut count = 0;
+    for OptOut { number, sealed, source, .. } in OPT_OUTS.list(later, &[], usize::MAX) {
+        count += usize::from(get(tx, number).is_none() && add(tx, number, sealed, source).is_ok());
+    }
+    count
+}
+
 fn delete(tx: &mut Transaction<'_>, number: Digest) {
     OPT_OUTS.remove(tx, &number.0);
     rows::update_totals(tx, |totals| totals.opt_outs = totals.opt_outs.saturating_sub(1));

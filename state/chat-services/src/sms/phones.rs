@@ -9,6 +9,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
+use state_chat::ChatRows;
 use state_machine::{Table, Transaction};
 
 use super::{
@@ -161,6 +162,39 @@ pub(crate) fn erase_messages(tx: &mut Transaction<'_>, phone: &Phone) {
             messages::remove(tx, &message);
         }
     }
+}
+
+/// Whether [`repeat`] reads this row of the later backup.
+pub(super) fn shows_withdrawals(row: &[u8]) -> bool {
+    row.starts_with(&PHONES.prefix())
+        || row.starts_with(&rows::TOTALS.prefix())
+        || state_chat::restore::is_account_row(row)
+}
+
+/// Gives the accounts that have a number the one that they have in a `later` backup, or none.
+/// Returns how many have lost theirs. A deleted account comes back disabled, and keeps its number.
+pub(super) fn repeat(tx: &mut Transaction<'_>, later: &dyn View) -> usize {
+    let number_of = |view: &dyn View, user: &UserId| of_user(view, user).map(|it| it.number);
+    let mut users = OWNERS.list(tx, &[], usize::MAX);
+    users.retain(|user| {
+        ChatRows(later).account(user).is_some_and(|it| it.state != AccountState::Deleted)
+            && number_of(later, user) != number_of(&*tx, user)
+    });
+
+    // All go first, since a number may have passed from one of these accounts to another.
+    for user in &users {
+        remove(tx, user);
+    }
+    let secret = rows::totals(later).secret;
+    for user in &users {
+        if let Some(Phone { number, suffix, sealed, .. }) = of_user(later, user)
+            && owner(tx, number).is_none()
+            && check_secret(tx, secret).is_ok()
+        {
+            insert(tx, user, NewPhone { number, suffix, sealed, secret });
+        }
+    }
+    users.len()
 }
 
 pub(super) fn insert(tx: &mut Transaction<'_>, user: &UserId, phone: NewPhone) {

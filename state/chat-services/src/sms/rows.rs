@@ -44,7 +44,7 @@ pub(super) const fn table<V: Serialize + DeserializeOwned>(number: Number) -> Ta
     Table::of::<Sms>(number as u8)
 }
 
-const TOTALS: Table<Totals> = table(Number::Totals);
+pub(super) const TOTALS: Table<Totals> = table(Number::Totals);
 /// By time and timer.
 const TIMERS: Table<(LogTime, Timer)> = table(Number::Timers);
 

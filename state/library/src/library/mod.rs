@@ -10,7 +10,7 @@
 //! `publications` whether viewers get one yet; `replacements` a new video under an old id;
 //! `json` an asset in the API's form; `event_queue` events that consumers confirm; `time_shift`
 //! the recorded files that assets withhold; `viewers` whose URLs are revoked; `retired_ids` those
-//! of deleted assets.
+//! of deleted assets; `restore` what viewers do not get back from an older backup.
 
 mod categories;
 mod draft;
@@ -23,6 +23,7 @@ mod model;
 mod publication_tests;
 mod publications;
 mod replacements;
+mod restore;
 mod retired_ids;
 mod reviews;
 mod rows;
@@ -145,11 +146,13 @@ impl Domain for Library {
     }
 
     fn shows_withdrawals(key: &[u8]) -> bool {
-        viewers::is_revocation_row(key)
+        viewers::is_revocation_row(key) || rows::is_asset_row(key)
     }
 
     fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
-        report("revoked viewers of assets stay so", viewers::repeat_revocations(tx, later))
+        let revoked = viewers::repeat_revocations(tx, later);
+        [report("revoked viewers of assets stay so", revoked), restore::withhold(tx, later)]
+            .concat()
     }
 
     fn sweep(tx: &mut Transaction<'_>, sweep: &mut Sweep<'_>) {

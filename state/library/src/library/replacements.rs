@@ -297,7 +297,7 @@ fn outdate(tx: &mut Transaction<'_>, mut file: File, video: &File) {
 }
 
 /// Writes the next version of an asset, and returns it.
-fn rewrite(tx: &mut Transaction<'_>, before: &Asset, mut asset: Asset) -> Asset {
+pub(super) fn rewrite(tx: &mut Transaction<'_>, before: &Asset, mut asset: Asset) -> Asset {
     asset.version += 1;
     asset.changed_at = tx.at;
     rows::remove(tx, before);

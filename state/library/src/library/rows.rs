@@ -76,6 +76,11 @@ fn completed(rows: &dyn View, asset: Asset) -> Asset {
     Asset { review, publication, ..asset }
 }
 
+/// Whether [`asset`] reads this row.
+pub(super) fn is_asset_row(row: &[u8]) -> bool {
+    [ASSETS.prefix(), REVIEWS.prefix(), PUBLICATIONS.prefix()].iter().any(|it| row.starts_with(it))
+}
+
 /// A file of any asset.
 #[must_use]
 pub fn file(rows: &dyn View, id: &str) -> Option<File> {

@@ -17,7 +17,9 @@ use proto::{
     store::View,
 };
 use serde::{Deserialize, Serialize};
-use state_machine::{Domain, Growth, Table, Transaction, application_sweep::Sweep, key};
+use state_machine::{
+    Domain, Growth, Table, Transaction, application_sweep::Sweep, key, restore::report,
+};
 
 pub use self::matching::{
     InboundScope, IncomingCall, Network, PhoneNumber, PinDigest, RuleScope, TrunkMismatch,
@@ -28,6 +30,11 @@ pub use self::matching::{
 pub const ENTRIES_MAX: usize = 2_000;
 /// The largest description of one of them.
 pub const DESCRIPTION_BYTES_MAX: usize = 32 * 1024;
+
+/// A sealed password that no secret opens. A trunk with it neither takes nor makes calls.
+const ENDED_PASSWORD: [u8; 1] = [0];
+/// The digest of no PIN.
+const ENDED_PIN: PinDigest = [0; 32];
 
 /// By id.
 const ENTRIES: Table<SipEntry> = Table::of::<SipTrunks>(0);
@@ -95,6 +102,30 @@ impl Domain for SipTrunks {
         Ok(())
     }
 
+    fn shows_withdrawals(key: &[u8]) -> bool {
+        key.starts_with(&ENTRIES.prefix())
+    }
+
+    /// A changed entry is taken whole: its addresses and user name admit callers too, and each
+    /// change seals its password anew.
+    fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+        let mut changes = Vec::new();
+        let mut changed = 0;
+        for own in entries(tx) {
+            let row = key(&[&own.id]);
+            if let Some(new) = entry(later, &own.id) {
+                changed += usize::from(new != own);
+                ENTRIES.put(tx, &row, &new);
+            } else if let Some(closed) = closed(own) {
+                let id = &closed.id;
+                changes.push(format!("{id} was deleted, and has no calls until you replace it"));
+                ENTRIES.put(tx, &row, &closed);
+            }
+        }
+        changes.extend(report("SIP trunks and dispatch rules keep their later settings", changed));
+        changes
+    }
+
     fn sweep(tx: &mut Transaction<'_>, sweep: &mut Sweep<'_>) {
         sweep.remove_owned(
             tx,
@@ -134,6 +165,14 @@ pub fn not_found(id: &str) -> NodeError {
     let shown = id.get(..id.floor_char_boundary(64)).unwrap_or_default();
     let message = format!("there is no such SIP trunk or dispatch rule: {shown:?}");
     NodeError::new(ErrorCode::SipEntryNotFound, message)
+}
+
+/// An entry with a password or a PIN that nobody has. `None`: it is a rule without a PIN.
+fn closed(mut entry: SipEntry) -> Option<SipEntry> {
+    if let Scope::Rule(rule) = &mut entry.scope {
+        *rule.pin.as_mut()? = ENDED_PIN;
+    }
+    Some(SipEntry { sealed: ENDED_PASSWORD.into(), ..entry })
 }
 
 fn check(entry: &SipEntry, stored: &[SipEntry]) -> Result<(), NodeError> {

@@ -57,7 +57,7 @@ fn restored(mut replica: Replica, changes: impl FnOnce(&mut Replica)) -> (Memory
     later.write(needed);
 
     let mut batch = Batch::new();
-    let said = restore::repeat(DOMAINS, &rows, &later, RESTORED_AT, Level::MAX, &mut batch);
+    let said = restore::repeat(DOMAINS, &rows, &later, RESTORED_AT, Level::MAX, 7, &mut batch);
     rows.write(batch);
     (rows, said.unwrap())
 }
