@@ -106,10 +106,15 @@ async fn describe(
         });
     };
 
+    let mut links = caller.links(&context.chat);
+    if let Some(token) = caller.token() {
+        links = links.ending_with_login(&context.chat.link_login(token).await?);
+    }
+
     let left = export.expires_at.since(now);
     Ok(pb::AccountExport {
         state: "ready".into(),
-        url: caller.links(&context.chat).sign_for(Address::original(file.id), &file.name, left),
+        url: links.sign_for(Address::original(file.id), &file.name, left),
         bytes: file.charged_bytes,
         expires_at: export.expires_at.0,
         ..described

@@ -9,7 +9,7 @@ use std::{
 use im_core::{
     config::{Config, Limits, Secret},
     hub::Hub,
-    links::Links,
+    links::{LinkLogin, Links},
     live_chat::{ChatMember, LeaseRequest, LiveChats, Reactions, TokenRight},
     node_api::{
         CommandReply, CompletedCommand, InFlight, NodeEvent, NodeEvents, PeerMessage, Request,
@@ -540,12 +540,7 @@ impl Chat {
     /// issued before a revocation. Returns the account's epoch.
     pub(crate) async fn check_access(&self, user: &User) -> Result<u32, Error> {
         self.shared.log.require_active(user.user.as_str())?;
-        let mut access = self.access(user).await?;
-        if !access.good {
-            // Another node may have made the account or the login a moment ago.
-            self.catch_up().await?;
-            access = self.access(user).await?;
-        }
+        let access = self.current_access(user).await?;
 
         let name = || user.user.clone();
         match access.state {
@@ -565,6 +560,42 @@ impl Chat {
             }
             Some(AccountState::Active) => Err(Reject::SessionEnded.into()),
         }
+    }
+
+    /// The login behind a user's token, for a link that must end with it.
+    ///
+    /// # Errors
+    /// The token is no longer valid, or the rows cannot be read.
+    pub async fn link_login(&self, user: &User) -> Result<LinkLogin, Error> {
+        let epoch = self.check_access(user).await?;
+        Ok(LinkLogin { user: user.user.clone(), session: user.login, epoch })
+    }
+
+    /// Whether the login of a link has ended, or its account's tokens were revoked.
+    ///
+    /// # Errors
+    /// The rows cannot be read.
+    pub async fn has_login_ended(&self, login: LinkLogin) -> Result<bool, Error> {
+        let user = User {
+            user: login.user,
+            device: None,
+            login: login.session,
+            epoch: Some(login.epoch),
+            issued_at_s: None,
+            expires_at_s: u64::MAX,
+        };
+        Ok(!self.current_access(&user).await?.good)
+    }
+
+    async fn current_access(&self, user: &User) -> Result<Access, Error> {
+        let access = self.access(user).await?;
+        if access.good {
+            return Ok(access);
+        }
+
+        // Another node may have made the account or the login a moment ago.
+        self.catch_up().await?;
+        self.access(user).await
     }
 
     async fn access(&self, user: &User) -> Result<Access, Error> {

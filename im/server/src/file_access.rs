@@ -1,5 +1,5 @@
 //! Which uploaded files a request may name. Readers get links to all that a message or a profile
-//! names, so naming a file needs the right to read it.
+//! names, so a user names only their own files, those of the back end, and those that they forward.
 
 use platform_http::Error;
 use platform_log::LogClient;
@@ -7,7 +7,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     im::{Actor, ChatCommand, UserId},
 };
-use state_chat_effects::files::{self, FileId};
+use state_chat_effects::files::{self, FileId, NamedFile};
 
 use crate::{chat::Chat, review::SignUp};
 
@@ -24,14 +24,13 @@ impl Chat {
 
     /// Checks the files in the profile of a new account.
     pub(crate) fn check_files_of_sign_up(&self, sign_up: &SignUp) -> Result<(), Error> {
-        let files = files::named_by_profile(&sign_up.profile).into_iter();
-        let named: Vec<_> = files.map(|file| (sign_up.user.as_str(), file)).collect();
+        let named = files::named_by_new_account(&sign_up.user, &sign_up.profile);
         self.check_files((!sign_up.by_backend).then_some(&sign_up.user), &named)
     }
 
-    /// Refuses a file that `sender` may not read, or whose receiver is of another application than
+    /// Refuses a file that `sender` may not name, or whose receiver is of another application than
     /// its owner. A file without an owner may go to anybody.
-    fn check_files(&self, sender: Option<&UserId>, named: &[(&str, FileId)]) -> Result<(), Error> {
+    fn check_files(&self, sender: Option<&UserId>, named: &[NamedFile<'_>]) -> Result<(), Error> {
         if named.is_empty() {
             return Ok(());
         }
@@ -40,15 +39,21 @@ impl Chat {
         let mut refusal = None;
         // A session's send does not wait for another thread. This reads a few rows for each file.
         self.shared.log.view(&mut |rows| {
-            refusal = named.iter().find_map(|(receiver, id)| {
-                let file = files::get(rows, *id)?;
-                if !applications.have_same_owner(file.owner.as_ref()?.as_str(), receiver) {
+            refusal = named.iter().find_map(|named| {
+                let file = files::get(rows, named.id)?;
+                if let Some(owner) = &file.owner
+                    && !applications.have_same_owner(owner.as_str(), named.receiver)
+                {
                     let message =
                         "a file belongs to another application; upload it again in this one";
                     return Some(NodeError::new(ErrorCode::NameNotOwned, message));
                 }
-                if sender.is_some_and(|sender| !files::may_read(rows, sender, &file)) {
-                    let message = format!("the file {id} is in no message that the sender can see");
+                if sender.is_some_and(|sender| !named.is_allowed(rows, sender, &file)) {
+                    let message = format!(
+                        "the file {} is not the user's own; upload a copy, or forward the content \
+                         of a message that has it",
+                        named.id
+                    );
                     return Some(NodeError::new(ErrorCode::FileNotFound, message));
                 }
                 None

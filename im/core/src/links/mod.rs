@@ -1,10 +1,11 @@
 //! Signed links to uploaded files:
-//! `/v1/files/ID/NAME?[variant=V&][by=MAKERS&]until=SECONDS&sig=MAC`.
+//! `/v1/files/ID/NAME?[variant=V&][by=MAKERS&][login=LOGIN&]until=SECONDS&sig=MAC`.
 //!
 //! Messages and avatars store addresses. A link names the makers behind its reader, with whom it
 //! ends. It is the same for all readers with those makers and for a whole day, so a frame is
 //! encoded once for them all, and browsers cache the file. The signature also covers the
-//! generation of the file's links, which rises when a message with the file is removed.
+//! generation of the file's links, which rises when a message with the file is removed. The link
+//! of a user's export has one reader, so it also names their login, and ends with it.
 
 #[cfg(test)]
 mod tests;
@@ -15,7 +16,12 @@ use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use platform_auth::{Reloadable, secret::Secrets};
 use platform_http::{Provenance, provenance_from_text, provenance_to_text};
-use proto::{error::ErrorCode, store::View, time::LogTime};
+use proto::{
+    error::ErrorCode,
+    im::{UserId, id::SessionId},
+    store::View,
+    time::LogTime,
+};
 use state_chat_effects::files::{Address, FileId, NAME_BYTES_MAX, Variant, link_generation};
 
 use super::wire::{
@@ -40,6 +46,8 @@ pub struct Links {
     is_for_reports: bool,
     /// The provenance of its links, as text.
     by: Option<String>,
+    /// The login with which its links end, as text.
+    login: Option<String>,
 }
 
 impl Links {
@@ -53,6 +61,7 @@ impl Links {
             generation_of: Arc::new(|_| 0),
             is_for_reports: false,
             by: None,
+            login: None,
         }
     }
 
@@ -102,6 +111,18 @@ impl Links {
         Link::parse(link).and_then(|link| provenance_from_text(link.by?)).unwrap_or_default()
     }
 
+    /// Makes links that also end with a login.
+    #[must_use]
+    pub fn ending_with_login(self, login: &LinkLogin) -> Self {
+        Self { login: Some(login.to_text()), ..self }
+    }
+
+    /// The login with which a link ends, if any. [`Self::verify`] it too.
+    #[must_use]
+    pub fn login_of(link: &str) -> Option<LinkLogin> {
+        LinkLogin::from_text(Link::parse(link)?.login?)
+    }
+
     /// Whether a link was made [for a report](Self::for_reports). [`Self::verify`] it too.
     #[must_use]
     pub fn is_of_report(&self, link: &str) -> bool {
@@ -147,7 +168,9 @@ impl Links {
         };
         let signed = [&file, variant, &name, &until].map(str::as_bytes);
         let generation = self.generation_text(address.file, self.is_for_reports);
-        let signed = and_optional(signed, self.by.as_deref(), generation.as_deref());
+        let login = self.login.as_deref().map(signed_login);
+        let signed =
+            and_optional(signed, [self.by.as_deref(), generation.as_deref(), login.as_deref()]);
         let sig = URL_SAFE_NO_PAD.encode(self.secrets.get().current.mac(PURPOSE, &signed));
         let variant = match address.variant {
             Variant::Original => String::new(),
@@ -156,7 +179,8 @@ impl Links {
         let name = utf8_percent_encode(&name, ESCAPED);
         let path_prefix = (self.path_prefix)();
         let by = self.by.as_ref().map(|by| format!("by={by}&")).unwrap_or_default();
-        format!("{path_prefix}{PREFIX}{file}/{name}?{variant}{by}until={until}&sig={sig}")
+        let login = self.login.as_ref().map(|login| format!("login={login}&")).unwrap_or_default();
+        format!("{path_prefix}{PREFIX}{file}/{name}?{variant}{by}{login}until={until}&sig={sig}")
     }
 
     /// What a link names, and the seconds for which it still lasts.
@@ -170,7 +194,8 @@ impl Links {
             let variant = link.address.variant.name();
             let signed = [link.file.as_bytes(), variant.as_bytes(), &name, link.until.as_bytes()];
             let generation = self.generation_text(link.address.file, is_of_report);
-            let signed = and_optional(signed, link.by, generation.as_deref());
+            let login = link.login.map(signed_login);
+            let signed = and_optional(signed, [link.by, generation.as_deref(), login.as_deref()]);
             let sig = URL_SAFE_NO_PAD.decode(link.sig).ok()?;
             let left_s = link.until.parse::<u64>().ok()?.checked_sub((self.now)().as_secs())?;
             self.secrets.get().verify(PURPOSE, &signed, &sig).then_some((link.address, left_s))
@@ -288,6 +313,34 @@ impl fmt::Debug for Links {
     }
 }
 
+/// The login behind a link.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LinkLogin {
+    /// The account.
+    pub user: UserId,
+    /// `None`: a back end has signed the user's token.
+    pub session: Option<SessionId>,
+    /// The account's epoch, which rises whenever all its tokens are revoked.
+    pub epoch: u32,
+}
+
+impl LinkLogin {
+    fn to_text(&self) -> String {
+        let user = URL_SAFE_NO_PAD.encode(self.user.as_str());
+        let session = self.session.map(|session| format!(".{}", session.0)).unwrap_or_default();
+        format!("{user}.{}{session}", self.epoch)
+    }
+
+    fn from_text(text: &str) -> Option<Self> {
+        let mut fields = text.split('.');
+        let user = URL_SAFE_NO_PAD.decode(fields.next()?).ok()?;
+        let user = str::from_utf8(&user).ok()?.parse().ok()?;
+        let epoch = fields.next()?.parse().ok()?;
+        let session = fields.next().map(str::parse::<u64>).transpose().ok()?.map(SessionId);
+        Some(Self { user, session, epoch })
+    }
+}
+
 /// The uploaded file that an address or a link names, with or without the server in front. The
 /// signature does not matter: a sender's access to the file is checked by its id.
 #[must_use]
@@ -301,6 +354,7 @@ struct Link<'a> {
     file: &'a str,
     name: &'a str,
     by: Option<&'a str>,
+    login: Option<&'a str>,
     until: &'a str,
     sig: &'a str,
 }
@@ -314,18 +368,26 @@ impl<'a> Link<'a> {
             |key: &str| query.split('&').find_map(|pair| pair.strip_prefix(key)?.strip_prefix('='));
         let variant = parameter("variant").map_or(Some(Variant::Original), Variant::named)?;
         let address = Address { file: file.parse().ok()?, variant };
-        let by = parameter("by");
-        Some(Self { address, file, name, by, until: parameter("until")?, sig: parameter("sig")? })
+        Some(Self {
+            address,
+            file,
+            name,
+            by: parameter("by"),
+            login: parameter("login"),
+            until: parameter("until")?,
+            sig: parameter("sig")?,
+        })
     }
 }
 
-/// The signed parts of a link: those that every link has, and then its makers and its generation.
-fn and_optional<'a>(
-    parts: [&'a [u8]; 4],
-    by: Option<&'a str>,
-    generation: Option<&'a str>,
-) -> Vec<&'a [u8]> {
-    parts.into_iter().chain(by.into_iter().chain(generation).map(str::as_bytes)).collect()
+/// The signed parts of a link: those of every link, and then its makers, generation and login.
+fn and_optional<'a>(parts: [&'a [u8]; 4], optional: [Option<&'a str>; 3]) -> Vec<&'a [u8]> {
+    parts.into_iter().chain(optional.into_iter().flatten().map(str::as_bytes)).collect()
+}
+
+/// What a signature covers of a login. No URL has a space, so it cannot be passed off as makers.
+fn signed_login(login: &str) -> String {
+    format!("login {login}")
 }
 
 /// A name as one segment of a path, which neither browsers nor proxies normalise.

@@ -39,7 +39,7 @@ const DOWNLOAD: Endpoint<Anonymous> = Endpoint::get(
     Anonymous::proof_in_handler("the signature of the link"),
     "Returns a file or its thumbnail by a signed link. Takes Range and conditional requests.",
 )
-.query(&["variant", "by", "until", "sig"])
+.query(&["variant", "by", "login", "until", "sig"])
 .errors(&[ErrorCode::FileNotFound, ErrorCode::FileLost, ErrorCode::LinkInvalid]);
 
 pub(super) fn endpoints() -> Endpoints<Api> {
@@ -61,6 +61,11 @@ async fn download(
     let file = file.ok_or(ErrorCode::FileNotFound)?;
     if is_shut_out(&api, &file).await? && !is_for_operator(&api, link, &mut parts).await {
         return Err(ErrorCode::ApplicationSuspended.into());
+    }
+    if let Some(login) = Links::login_of(link)
+        && api.context.chat.has_login_ended(login).await?
+    {
+        return Err(ErrorCode::LinkInvalid.into());
     }
 
     let Parts { method, headers, .. } = parts;

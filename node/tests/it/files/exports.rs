@@ -253,6 +253,10 @@ fn the_link_of_a_users_export_ends_with_their_login_and_a_back_ends_does_not() {
             let caller = if method == "DELETE" { &ada } else { &backend };
             caller.request(method, path, body).ok().await;
             assert_eq!(download(&node, &own["url"]).await.status, 403, "after {path}");
+            let url = own["url"].as_str().unwrap();
+            for changed in [url.replace("login=", "other="), url.replace("login=", "by=")] {
+                assert_eq!(node.anonymous().get(&changed).await.status, 403, "{changed}");
+            }
             for export in [&of_backend, &as_ada] {
                 assert_eq!(download(&node, &export["url"]).await.status, 200, "after {path}");
             }

@@ -55,7 +55,7 @@ pub use self::{
         File, FileCommand, FileEvent, Lifetimes, Media, NewFile, Part, Stage, Stored, Tombstone,
         Upload, Usage,
     },
-    named::{named_by_action, named_by_profile},
+    named::{NamedFile, named_by_action, named_by_new_account},
     readers::{link_generation, may_read},
     references::named_in,
     rows::{FILES, Position, by_id, get, is_used, list, tombstone, trash, usage},

@@ -1,22 +1,71 @@
-//! The files that a chat command names, for the rule that keeps applications apart.
+//! The files that a chat command names, and whether its user may name them.
+//!
+//! What names a file holds it and opens it to its own readers. So a user names another user's file
+//! only to forward a message. Otherwise a recipient could keep a file open after its recall.
 
 use alloc::{collections::BTreeSet, vec::Vec};
 
 use proto::{
     im::{
-        ChatAction, Content, ConversationId, MessageOptions, Profile,
+        ChatAction, Content, ConversationId, MessageOptions, Profile, UserId,
         command::{AccountAction, GroupAction, HistoryRow, MessageAction},
         group::GroupInfo,
     },
     level::Level,
+    store::View,
 };
 
-use super::{FileId, references::named_by, scan};
+use super::{File, FileId, profiles, readers, references::named_by, scan};
 
-/// What may be the ids of files in an action, each with the user or group that would get the file.
-/// A plain text has none, and allocates nothing.
+/// What may be the id of a file in a command.
+#[derive(Clone, Copy, Debug)]
+pub struct NamedFile<'a> {
+    /// There may be no such file.
+    pub id: FileId,
+    /// The user or group that would get the file.
+    pub receiver: &'a str,
+    place: Place,
+}
+
+/// Where a command names a file.
+#[derive(Clone, Copy, Debug)]
+enum Place {
+    /// A message's content, which is what a forward repeats.
+    Content,
+    /// The application's data beside a message's content.
+    Options,
+    UserProfile,
+    GroupProfile,
+}
+
+impl NamedFile<'_> {
+    /// Whether a user may name `file` here. A profile can be saved again with the files that it
+    /// has, whoever has set them.
+    #[must_use]
+    pub fn is_allowed(&self, rows: &dyn View, user: &UserId, file: &File) -> bool {
+        if file.owner.as_ref().is_none_or(|owner| owner == user) {
+            return readers::may_read(rows, user, file);
+        }
+        match self.place {
+            Place::Content => readers::may_forward(rows, user, file.id),
+            Place::Options => false,
+            Place::UserProfile => profiles::user_holds(rows, self.receiver, file.id),
+            Place::GroupProfile => profiles::group_holds(rows, self.receiver, file.id),
+        }
+    }
+}
+
+/// What may be the ids of files in the profile of a new account.
 #[must_use]
-pub fn named_by_action(action: &ChatAction) -> Vec<(&str, FileId)> {
+pub fn named_by_new_account<'a>(user: &'a UserId, profile: &Profile) -> Vec<NamedFile<'a>> {
+    let mut named = NamedFiles(Vec::new());
+    named.add(Place::UserProfile, user.as_str(), named_by_profile(profile));
+    named.0
+}
+
+/// What may be the ids of files in an action. A plain text has none, and allocates nothing.
+#[must_use]
+pub fn named_by_action(action: &ChatAction) -> Vec<NamedFile<'_>> {
     let mut named = NamedFiles(Vec::new());
     match action.unguarded() {
         ChatAction::Send(send) | ChatAction::Schedule { send, .. } => {
@@ -24,24 +73,24 @@ pub fn named_by_action(action: &ChatAction) -> Vec<(&str, FileId)> {
         }
         ChatAction::Message { conversation, action, .. } => named.add_edit(conversation, action),
         ChatAction::Account { user, action } => {
-            named.add(user.as_str(), named_by_account_action(action));
+            named.add(Place::UserProfile, user.as_str(), named_by_account_action(action));
         }
         ChatAction::Group { group, action } => {
-            named.add(group.as_str(), named_by_group_action(action));
+            named.add(Place::GroupProfile, group.as_str(), named_by_group_action(action));
         }
         ChatAction::ImportAccounts { accounts } => {
             for new in accounts {
-                named.add(new.user.as_str(), named_by_profile(&new.profile));
+                named.add(Place::UserProfile, new.user.as_str(), named_by_profile(&new.profile));
             }
         }
         ChatAction::ImportGroups { groups } => {
             for old in groups {
-                named.add(old.group.as_str(), named_by_group(&old.new.info));
+                named.add(Place::GroupProfile, old.group.as_str(), named_by_group(&old.new.info));
             }
         }
         ChatAction::ImportChannels { channels } => {
             for old in channels {
-                named.add(old.channel.as_str(), named_by_group(&old.new.info));
+                named.add(Place::GroupProfile, old.channel.as_str(), named_by_group(&old.new.info));
             }
         }
         ChatAction::ImportMessages { conversation, messages } => {
@@ -73,8 +122,7 @@ pub fn named_by_action(action: &ChatAction) -> Vec<(&str, FileId)> {
 }
 
 /// What may be the ids of files in a user's avatar and custom fields.
-#[must_use]
-pub fn named_by_profile(profile: &Profile) -> BTreeSet<FileId> {
+pub(super) fn named_by_profile(profile: &Profile) -> BTreeSet<FileId> {
     let texts = profile.custom.values().map(|field| &field.value).chain([&profile.avatar]);
     scan::ids_in(texts.map(|text| text.as_bytes()))
 }
@@ -110,19 +158,22 @@ fn named_by_group_action(action: &GroupAction) -> BTreeSet<FileId> {
     }
 }
 
-/// Ids of files, each with its receiver.
-struct NamedFiles<'a>(Vec<(&'a str, FileId)>);
+/// Collects the files of one command.
+struct NamedFiles<'a>(Vec<NamedFile<'a>>);
 
 impl<'a> NamedFiles<'a> {
-    fn add(&mut self, receiver: &'a str, files: BTreeSet<FileId>) {
-        for file in files {
-            self.0.push((receiver, file));
-        }
+    fn add(&mut self, place: Place, receiver: &'a str, ids: BTreeSet<FileId>) {
+        self.0.extend(ids.into_iter().map(|id| NamedFile { id, receiver, place }));
     }
 
     fn add_message(&mut self, to: &'a ConversationId, content: &Content, options: &MessageOptions) {
-        for file in named_by(Level::MAX, content, options) {
-            to.visit_names(&mut |receiver| self.0.push((receiver, file)));
+        let in_content = named_by(Level::MAX, content, &MessageOptions::default());
+        let in_options = scan::ids_in([options.data.as_bytes()]);
+        let only_in_options = in_options.into_iter().filter(|id| !in_content.contains(id));
+
+        let places = in_content.iter().map(|id| (*id, Place::Content));
+        for (id, place) in places.chain(only_in_options.map(|id| (id, Place::Options))) {
+            to.visit_names(&mut |receiver| self.0.push(NamedFile { id, receiver, place }));
         }
     }
 

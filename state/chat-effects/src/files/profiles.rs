@@ -2,9 +2,12 @@
 
 use alloc::{collections::BTreeSet, vec::Vec};
 
-use proto::im::{
-    ChatAction, ChatEvent, GroupId, UserId,
-    command::{AccountAction, GroupAction},
+use proto::{
+    im::{
+        ChatAction, ChatEvent, GroupId, UserId,
+        command::{AccountAction, GroupAction},
+    },
+    store::View,
 };
 use state_chat::ChatRows;
 use state_machine::{Table, Transaction, chat::ChatChange, key};
@@ -57,6 +60,16 @@ pub(super) fn follow(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
             on_group(tx, group);
         }
     }
+}
+
+/// Whether a user's profile holds a file.
+pub(super) fn user_holds(rows: &dyn View, user: &str, id: FileId) -> bool {
+    PROFILE_HOLDS.get(rows, &key(&["user", user])).is_some_and(|held| held.contains(&id))
+}
+
+/// Whether a group's profile holds a file.
+pub(super) fn group_holds(rows: &dyn View, group: &str, id: FileId) -> bool {
+    PROFILE_HOLDS.get(rows, &key(&["group", group])).is_some_and(|held| held.contains(&id))
 }
 
 fn on_user(tx: &mut Transaction<'_>, user: &UserId) {

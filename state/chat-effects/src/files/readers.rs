@@ -51,12 +51,19 @@ enum Backfill {
     Done,
 }
 
-/// Whether a user may get links to a file, and send it on.
+/// Whether a user may get links to a file by its id.
 #[must_use]
 pub fn may_read(rows: &dyn View, user: &UserId, file: &File) -> bool {
-    let id = file.id;
-    let is_restricted = GENERATIONS.get(rows, &id.0).is_some() && is_backfilled(rows);
-    if !is_restricted || file.owner.as_ref() == Some(user) || is_in_profile(rows, id) {
+    // An export has no owner either. Only its own link opens it, which can end with a login.
+    let Some(owner) = &file.owner else { return rows::is_listed(rows, file) };
+
+    let was_sent = GENERATIONS.get(rows, &file.id.0).is_some();
+    !was_sent || owner == user || is_in_profile(rows, file.id) || may_forward(rows, user, file.id)
+}
+
+/// Whether a user sees a message that holds a user's file, or the index cannot tell yet.
+pub(super) fn may_forward(rows: &dyn View, user: &UserId, id: FileId) -> bool {
+    if !is_backfilled(rows) {
         return true;
     }
 

@@ -63,6 +63,11 @@ pub fn list(
     ids.into_iter().filter_map(|id| get(rows, id)).collect()
 }
 
+/// Whether [`list`] has a file. It has all but the archives of exports.
+pub(super) fn is_listed(rows: &dyn View, file: &File) -> bool {
+    NEWEST.get(rows, &Position::of(file).key()).is_some()
+}
+
 /// At most `limit` files and uploads, by id.
 #[must_use]
 pub fn by_id(rows: &dyn View, after: Option<FileId>, limit: usize) -> Vec<File> {

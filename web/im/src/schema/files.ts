@@ -5,7 +5,7 @@ import type { Long } from "../wire.js";
 
 /** A file, or an upload that is not complete. `GET /v1/files/{id}`. */
 export interface FileInfo {
-  /** 32 hexadecimal digits. Any account that knows them may fetch and forward the file. */
+  /** 32 hexadecimal digits. Until a message has the file, any account that knows them may fetch it. */
   id: string;
   /** The upload's `filename`. */
   name?: string;
