@@ -116,7 +116,7 @@ const PACKAGES: &[Package] = &[
     Package("firefox-esr", For::Test, "the second, driven over WebDriver BiDi"),
     Package("webkit2gtk-driver", For::Test, "Safari's engine, for the pages that need no WebRTC"),
     Package("gstreamer1.0-libav", For::Test, "its decoders of H.264 and AAC"),
-    Package("python3", For::Conda, "installs from conda-forge, packs the wheel and runs clients"),
+    Package("python3", For::Conda, "installs from conda-forge and PyPI"),
     Package("python3-venv", For::Conda, "keeps the Python packages inside the clone"),
     Package("default-jdk-headless", For::Sdk, "packs and runs the jar"),
     Package("maven", For::Sdk, "fetches the Kotlin compiler and runs it"),

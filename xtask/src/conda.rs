@@ -1,5 +1,5 @@
-//! Programs from conda-forge: Node.js, and what the tests need and Debian lacks. They are kept in
-//! the user's cache folder, where `tests/harness/conda.mjs` finds them.
+//! Programs from conda-forge: Node.js, Python, and what the tests need and Debian lacks. They are
+//! kept in the user's cache folder, where `tests/harness/conda.mjs` finds them.
 
 use std::{
     env::{
@@ -34,9 +34,17 @@ pub(crate) struct Program {
 /// The major version is pinned, because `node --test` selects and reports tests differently in
 /// each, and this program reads those reports.
 pub(crate) const NODE: Program = Program {
-    spec: "nodejs=20",
+    spec: "nodejs=26",
     reason: "Node.js and npm, which build the pages and run the end-to-end tests",
     commands: &["node", "npm", "npx"],
+};
+
+/// The version is that of `.python-version`. It is not 3.15 while `livekit-blingfire`, which
+/// LiveKit's agents need, has no build for that.
+pub(crate) const PYTHON: Program = Program {
+    spec: concat!("python=", include_str!("../../.python-version")).trim_ascii_end(),
+    reason: "Python, which packs the wheel and runs clients and agents",
+    commands: &["python3"],
 };
 
 /// A linter of the step `lint`.

@@ -10,7 +10,8 @@ use crate::{
     system::exists,
 };
 
-/// The installers of Python's and conda's packages, which pip installs before any of those.
+/// The installers of Python's and conda's packages, which pip installs before any of those. So they
+/// must also run on the distribution's own Python.
 pub(crate) const INSTALLERS: Environment<'static> = Environment::Python("xtask");
 const UV_INDEX: &str = "UV_DEFAULT_INDEX";
 
@@ -48,9 +49,17 @@ impl Environment<'_> {
         }
     }
 
-    /// Whether the packages were installed after their pins last changed.
+    /// Whether the packages were installed after their pins last changed. Python's also need their
+    /// interpreter, which is a link into the user's cache, in the version that is wanted now.
     pub(crate) fn is_current(self) -> bool {
-        modified(&self.stamp()) > modified(&self.pins())
+        let installed = modified(&self.stamp());
+        let has_interpreter = match self {
+            Self::Npm(_) => true,
+            Self::Python(_) => {
+                at(&self.program("python3")).exists() && installed > modified(".python-version")
+            }
+        };
+        has_interpreter && installed > modified(&self.pins())
     }
 
     /// Installs the packages anew, exactly as pinned.
@@ -61,7 +70,7 @@ impl Environment<'_> {
     pub(crate) fn install(self) -> Result<()> {
         match self {
             Self::Npm(folder) => {
-                ensure!(exists("npm"), "npm was not found: install Node.js 20");
+                ensure!(exists("npm"), "npm was not found: install Node.js 26");
 
                 // The packages hold all that is needed; their scripts would only download more.
                 run(&mut npm(folder, &["ci", "--ignore-scripts", "--no-audit", "--no-fund"]))

@@ -85,8 +85,8 @@ pub(crate) fn of_packages(missing: &Missing) -> Vec<String> {
 fn of_platform(platform: &str) -> String {
     format!(
         "Programs come from conda-forge only for Linux with glibc on x86_64 and aarch64, and this \
-         is {platform}, so you must install Node.js 20 yourself, and the tests with FFmpeg 9 or \
-         SeaweedFS fail."
+         is {platform}, so you must install Node.js 26 and the Python of .python-version \
+         yourself, and the tests with FFmpeg 9 or SeaweedFS fail."
     )
 }
 

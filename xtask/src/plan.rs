@@ -63,9 +63,12 @@ impl<'a> Plan<'a> {
             self = self.with_installers();
         }
 
-        // Packages that are there need Node.js as well, to run.
-        let has_npm = environments.iter().any(|wanted| matches!(wanted, Environment::Npm(_)));
-        if has_npm { self.with_programs(&[&conda::NODE]) } else { self }
+        // Packages that are there need their interpreter as well, to run.
+        let interpreters = environments.iter().map(|wanted| match wanted {
+            Environment::Npm(_) => &conda::NODE,
+            Environment::Python(_) => &conda::PYTHON,
+        });
+        self.with_programs(&interpreters.collect::<Vec<_>>())
     }
 
     /// Whether nothing is missing.
@@ -136,7 +139,7 @@ impl<'a> Plan<'a> {
         self.install_packages()?;
         self.installers.iter().try_for_each(|installers| installers.install())?;
 
-        // npm is among the programs.
+        // npm and Python are among the programs.
         self.programs.iter().try_for_each(|program| program.install())?;
         self.environments.iter().try_for_each(|environment| environment.install())
     }
@@ -188,7 +191,7 @@ mod tests {
             "  by apt, into the system, with what they depend on:",
             "    jq: reads JSON",
             "  from conda-forge, into the user's cache:",
-            &format!("    nodejs=20 into {}: {}", prefix.display(), conda::NODE.reason),
+            &format!("    nodejs=26 into {}: {}", prefix.display(), conda::NODE.reason),
             "  by npm, into the clone:",
             "    web/package-lock.json into web/node_modules",
             "  from PyPI, into the clone:",

@@ -41,15 +41,16 @@ pub(crate) fn now() -> Instant {
     Instant::now()
 }
 
-/// The folders in which commands and their children look for programs: that of our own Node.js,
-/// which may not be installed yet, and then the user's.
+/// The folders in which commands and their children look for programs: those of our own Node.js and
+/// Python, which may not be installed yet, and then the user's.
 pub(crate) fn search_path() -> Vec<PathBuf> {
-    let own = conda::NODE.commands_folder().ok();
+    let own = [conda::NODE.commands_folder(), conda::PYTHON.commands_folder()];
+    let own: Vec<PathBuf> = own.into_iter().flatten().collect();
     let inherited = env::var_os("PATH");
 
-    // This program also runs itself, and then inherits its own folder.
+    // This program also runs itself, and then inherits its own folders.
     let others = inherited.iter().flat_map(env::split_paths);
-    let others = others.filter(|folder| Some(folder) != own.as_ref());
+    let others = others.filter(|folder| !own.contains(folder));
     own.iter().cloned().chain(others).collect()
 }
 
@@ -192,15 +193,15 @@ mod tests {
     use super::{cargo, command, conda, idly, node, npm};
 
     #[test]
-    fn every_command_finds_our_node_first() {
-        let own = conda::NODE.commands_folder().unwrap();
+    fn every_command_finds_our_node_and_python_first() {
+        let own = [conda::NODE, conda::PYTHON].map(|program| program.commands_folder().unwrap());
 
         for command in [node(&[]), npm("web", &[]), cargo(&[]), idly(&command("sh", &[]))] {
             let (_, path) = command.get_envs().find(|(name, _)| *name == "PATH").unwrap();
             let folders: Vec<_> = env::split_paths(path.unwrap()).collect();
 
-            assert_eq!(folders[0], own);
-            assert!(!folders[1..].contains(&own));
+            assert_eq!(folders[..2], own);
+            assert!(!folders[2..].iter().any(|folder| own.contains(folder)));
         }
     }
 }
