@@ -127,7 +127,7 @@ async function buildTests() {
     loader: { ".wasm": "file" },
     plugins: [URL_IMPORTS],
     platform: "node",
-    target: "node20",
+    target: "node26",
   });
 }
 
@@ -266,7 +266,7 @@ function preload(html, script, parts) {
 /** The files below a folder, by relative path. */
 async function readAll(folder) {
   const found = await readdir(folder, { recursive: true, withFileTypes: true }).catch(() => []);
-  const paths = found.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath ?? entry.path, entry.name));
+  const paths = found.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
   return new Map(await Promise.all(paths.map(async (path) => [relative(folder, path), await readFile(path)])));
 }
 

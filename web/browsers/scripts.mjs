@@ -1,5 +1,6 @@
 // Finds what scripts use and one of the oldest browsers lacks. Syntax is esbuild's business.
 
+// This is version 6. The compiler is `@typescript/native`, version 7, whose API is another one.
 import ts from "typescript";
 import { browsersWithout, features } from "./support.mjs";
 

@@ -2,15 +2,14 @@
 
 import { execFileSync } from "node:child_process";
 import { mkdir, rm, writeFile } from "node:fs/promises";
-import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 
 import { bundleNative, bundleWechat } from "./bundles.mjs";
 import { bundleReactUi } from "./react_ui.mjs";
 
-const TSC = createRequire(import.meta.url).resolve("typescript/bin/tsc");
-
 const at = (path) => fileURLToPath(new URL(path, import.meta.url));
+
+const TSC = at("../node_modules/@typescript/native/bin/tsc");
 const compile = (project) => execFileSync(process.execPath, [TSC, "-p", at(project)], { stdio: "inherit" });
 
 await rm(at("dist"), { recursive: true, force: true });

@@ -26,7 +26,7 @@ const says = (seq: number, more = {}) => ({
 });
 const sentTexts = (socket: FakeSocket): string[] => socket.got("send").map(({ send }) => send.content.text.text);
 /** Lets everything happen that waits only for a store in memory. */
-const idle = (): Promise<void> => new Promise(setImmediate);
+const idle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 const everything = async (store: Store): Promise<string> => JSON.stringify(await store.list(""));
 
 /** One store for several tabs, which get their claims in turn. */

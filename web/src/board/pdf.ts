@@ -1,5 +1,5 @@
 // Renders the pages of a PDF file with pdf.js, which is loaded only for this. Its legacy build also runs in browsers
-// that are older than a few months.
+// that are older than a few months. Version 6 needs Safari 18 and Chrome 125 even there, so it is not used.
 
 import { GlobalWorkerOptions, getDocument } from "pdfjs-dist/legacy/build/pdf.mjs";
 import workerUrl from "pdfjs-dist/legacy/build/pdf.worker.min.mjs?url";
@@ -36,7 +36,7 @@ export async function* pagesOf(file: File, size: Area, notes: PdfNotes): AsyncGe
     }
   }
 
-  const task = getDocument({ data: await file.arrayBuffer(), isEvalSupported: false, BinaryDataFactory: Resources });
+  const task = getDocument({ data: await file.arrayBuffer(), BinaryDataFactory: Resources });
   try {
     const document = await task.promise;
     notes.counted(document.numPages);

@@ -192,7 +192,7 @@ export class ThreadView {
     for (const button of calls) button.onfocus = button.onpointerenter = () => later?.explainCallButton(button);
 
     const about = iconButton("people", t(this.conversation.group === undefined ? "about" : "members"), () => {
-      show(this.details, this.details.hidden);
+      show(this.details, this.details.hidden as boolean);
       about.setAttribute("aria-expanded", String(!this.details.hidden));
       void this.carry(this.loadDetails(back));
     });

@@ -30,7 +30,7 @@ export class Controls {
   private readonly volume = h("input", { class: "volume", attrs: { type: "range", min: "0", max: "1", step: "0.05" } });
   private readonly time = h("span", { class: "time" });
   private readonly chapter = h("span", { class: "chapter" });
-  private readonly settings = button("", () => this.showMenu(this.menu.hidden));
+  private readonly settings = button("", () => this.showMenu(this.menu.hidden as boolean));
   private readonly inset = button("inset", () => void (document.pictureInPictureElement ? document.exitPictureInPicture() : this.video.requestPictureInPicture()).catch(() => {}));
   private readonly full = button("", () => this.fullScreen());
   private readonly menu = h("div", { class: "menu", attrs: { role: "group" } });

@@ -202,7 +202,7 @@ export class Compose {
   }
 
   private async toggleAttach(): Promise<void> {
-    show(this.attach, this.attach.hidden);
+    show(this.attach, this.attach.hidden as boolean);
     const { attachForm } = await withWords(import("./attach"));
     if (this.attach.hasChildNodes()) return;
 
