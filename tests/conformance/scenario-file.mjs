@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-import yaml from "js-yaml";
+import { load } from "js-yaml";
 
 import { checkNames, STEPS } from "./steps.mjs";
 
@@ -40,7 +40,7 @@ function withContext(context, parse) {
 /** @returns {Scenario} */
 export function parseScenario(name, source) {
   return withContext(name, () => {
-    const written = yaml.load(source);
+    const written = load(source);
     checkNames(written, "title quick? nodes? passwords? steps finally?");
 
     const parseSteps = (key) =>

@@ -55,7 +55,7 @@ scenario("a generated TypeScript client passes the type checker, and logs in, up
   await symlink(PACKAGES, join(scratch, "node_modules"));
   await copyFile(join(ROOT, "tests/harness/generated-client.mts"), join(scratch, "client.mts"));
   await tool("openapi-typescript/bin/cli.js", `${node.http}/v1/openapi.json`, "--output", "stoa.ts");
-  await tool("typescript/bin/tsc", "--strict", "--skipLibCheck", "--module", "nodenext", "client.mts");
+  await tool("@typescript/native/bin/tsc", "--strict", "--skipLibCheck", "--module", "nodenext", "client.mts");
 
   const { sendFile } = await import(join(scratch, "client.mjs"));
   const seen = await sendFile({ url: node.http, user: "cleo", password: "password of cleo" }, "dan");

@@ -132,7 +132,7 @@ export class Browser {
   static async chromiumInThisSession() {
     const puppeteer = await loadPuppeteer();
     const profile = mkdtempSync(join(tmpdir(), "stoa-chromium-"));
-    const args = puppeteer.defaultArgs({ headless: true, userDataDir: profile, args: [...CHROMIUM_ARGS, "--remote-debugging-port=0"] });
+    const args = await puppeteer.defaultArgs({ headless: true, userDataDir: profile, args: [...CHROMIUM_ARGS, "--remote-debugging-port=0"] });
     const child = spawn(CHROMIUM.find(existsSync), args, { stdio: "ignore" });
     process.once("exit", () => child.kill());
     child.once("exit", () => rmSync(profile, { recursive: true, force: true, maxRetries: 5 }));

@@ -20,8 +20,6 @@ const GUIDE = "docs/guides/chat-app.md";
 const CLIENT_README = "web/im/README.md";
 const CLIENT_PAGE = "docs/chat/sdk-typescript.md";
 const ESBUILD = join(ROOT, "web/node_modules/.bin/esbuild");
-/** Node 20 has a WebSocket only with this flag. */
-const NODE_FLAGS = globalThis.WebSocket ? [] : ["--experimental-websocket"];
 /** The messages that the client fetches at first. */
 const FIRST_PAGE = 50;
 
@@ -117,7 +115,7 @@ class Tab {
 /** Starts a program of the manual with Node, in the node's folder. */
 async function startProgram(node, name, code) {
   await writeFile(join(node.data, name), forNode(code, node));
-  return daemon([process.execPath, ...NODE_FLAGS, name], { cwd: node.data, stdio: ["ignore", "pipe", "pipe"] });
+  return daemon([process.execPath, name], { cwd: node.data, stdio: ["ignore", "pipe", "pipe"] });
 }
 
 /** Runs the example that opens a page of docs/chat, and returns its last response. No response may be an error. */

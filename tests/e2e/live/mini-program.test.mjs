@@ -100,7 +100,7 @@ scenario("the live room's viewer plays its host's stream, and both chat", shared
 extended("the example's own configuration checks it against WeChat's typings", shared, async () => {
   const packages = join(ROOT, "web/node_modules");
   const tsc = new Tool(process.execPath, [
-    join(packages, "typescript/bin/tsc"),
+    join(packages, "@typescript/native/bin/tsc"),
     "-p",
     EXAMPLE,
     "--typeRoots",

@@ -59,8 +59,7 @@ scenario("the npm tarball runs the bot of its README", {}, async ({ later }) => 
   const install = `npm init --yes && npm install --no-audit --no-fund ./stoa-im-*.tgz\n${createAccount}`;
   const files = { "echo.mjs": codeBlocks(guide, "js")[0] };
 
-  // The guide asks for Node 22, which has a WebSocket without this flag.
-  await followGuide({ ending: ".tgz", files, install, run: "node --experimental-websocket echo.mjs" }, later);
+  await followGuide({ ending: ".tgz", files, install, run: "node echo.mjs" }, later);
 });
 
 extended("the wheel runs the bot of its guide, whose types are right", {}, async ({ later }) => {
