@@ -69,7 +69,7 @@ export async function converge(run, { wholeHistory = false } = {}) {
  */
 async function storedMessages(node, conversation) {
   const messages = [];
-  for (let from = 1; from; ) {
+  for (let from = 1; from;) {
     const page = await ok(node, "GET", `/conversations/${conversation}/messages?from=${from}&limit=100`, {
       token: backendToken(),
     });

@@ -171,32 +171,36 @@ scenario("a limit that refuses new tasks refuses a restart too", shared, async (
   assert.equal((await shop.send("POST", `/v1/tasks/${id}/restart`)).body.code, 1073);
 });
 
-extended("a recording that ends with the removal of its key is kept, and is billed once with its asset", {}, async ({ later }) => {
-  const secret = "the secret of the key that the shop gives up";
-  const usual = 'library.recordings.enabled = true\napplications.blog.keys = ["blog-1"]\n';
-  const config = `${usual}keys.old = "${secret}"\napplications.shop.keys = ["old", "shop-1"]`;
-  const node = await StoaNode.start({ config, env: { ...APPLICATION_KEYS, ...EAGER } });
-  later({ close: () => node.stop() });
-  const shop = await SHOP.backend(node);
-  const old = new LibraryClient(node, chatToken({ iss: "old", im: undefined, ...BACKEND_GRANTS }, secret));
-  const operator = new LibraryClient(node, chatToken({ sub: "operator", im: undefined, nodeAdmin: true }));
+extended(
+  "a recording that ends with the removal of its key is kept, and is billed once with its asset",
+  {},
+  async ({ later }) => {
+    const secret = "the secret of the key that the shop gives up";
+    const usual = 'library.recordings.enabled = true\napplications.blog.keys = ["blog-1"]\n';
+    const config = `${usual}keys.old = "${secret}"\napplications.shop.keys = ["old", "shop-1"]`;
+    const node = await StoaNode.start({ config, env: { ...APPLICATION_KEYS, ...EAGER } });
+    later({ close: () => node.stop() });
+    const shop = await SHOP.backend(node);
+    const old = new LibraryClient(node, chatToken({ iss: "old", im: undefined, ...BACKEND_GRANTS }, secret));
+    const operator = new LibraryClient(node, chatToken({ sub: "operator", im: undefined, nodeAdmin: true }));
 
-  const egress = "/v1/rooms/shop--studio/egress";
-  await old.ask("POST", "/twirp/livekit.RoomService/CreateRoom", { name: "shop--studio" });
-  const { playback } = await old.ask("POST", egress, { video: { width: 160, height: 90 }, recording: {} });
-  await until("the egress to be live", async () => (await shop.ask("GET", egress)).state === "live");
-  await decode("ffmpeg", playback.flv, 2);
-  await writeFile(join(node.data, "stoa.toml"), usual + SHOP.section);
-  await operator.ask("POST", "/v1/config/reload");
+    const egress = "/v1/rooms/shop--studio/egress";
+    await old.ask("POST", "/twirp/livekit.RoomService/CreateRoom", { name: "shop--studio" });
+    const { playback } = await old.ask("POST", egress, { video: { width: 160, height: 90 }, recording: {} });
+    await until("the egress to be live", async () => (await shop.ask("GET", egress)).state === "live");
+    await decode("ffmpeg", playback.flv, 2);
+    await writeFile(join(node.data, "stoa.toml"), usual + SHOP.section);
+    await operator.ask("POST", "/v1/config/reload");
 
-  const asset = await until("the asset", async () =>
-    (await shop.ask("GET", "/v1/assets")).assets.find(({ state }) => state === "ready"),
-  );
-  assert.deepEqual((await operator.ask("GET", "/v1/assets")).assets, []);
-  assert.equal((await shop.ask("GET", "/v1/recordings")).recordings.length, 1);
+    const asset = await until("the asset", async () =>
+      (await shop.ask("GET", "/v1/assets")).assets.find(({ state }) => state === "ready"),
+    );
+    assert.deepEqual((await operator.ask("GET", "/v1/assets")).assets, []);
+    assert.equal((await shop.ask("GET", "/v1/recordings")).recordings.length, 1);
 
-  const { files } = await shop.ask("GET", `/v1/assets/${asset.id}/files`);
-  const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
-  const stored = async () => (await shop.ask("GET", "/v1/usage")).rows.at(-1).storedBytes;
-  await until("the stored bytes to be those of the asset", async () => (await stored()) === bytes, 90_000);
-});
+    const { files } = await shop.ask("GET", `/v1/assets/${asset.id}/files`);
+    const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
+    const stored = async () => (await shop.ask("GET", "/v1/usage")).rows.at(-1).storedBytes;
+    await until("the stored bytes to be those of the asset", async () => (await stored()) === bytes, 90_000);
+  },
+);

@@ -96,7 +96,7 @@ function levels(listener) {
     }).readable.getReader();
 
     const found = [];
-    for (let seconds = 0; seconds < 3; ) {
+    for (let seconds = 0; seconds < 3;) {
       const { value: audio } = await reader.read();
       const samples = new Float32Array(audio.numberOfFrames);
       audio.copyTo(samples, { planeIndex: 0, format: "f32-planar" });

@@ -104,7 +104,7 @@ export class Sync {
   private async catchUp(): Promise<void> {
     const { rewinds } = this;
 
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const { position } = this;
       const firstPage = position === undefined ? this.to.firstPage().catch(() => {}) : undefined;
       const from =

@@ -31,7 +31,7 @@ export class RepliesBar {
     const find = (): number | undefined =>
       threads.list(this.id).find(({ following, unread }) => following && unread > 0)?.root;
 
-    for (let hasMore = true; hasMore && find() === undefined; ) hasMore = await threads.more(this.id);
+    for (let hasMore = true; hasMore && find() === undefined;) hasMore = await threads.more(this.id);
     return find();
   }
 }

@@ -159,7 +159,7 @@ export class Arrivals {
 
   /** The last message up to `high` that is from before `time`, or 0. */
   private async lastBefore(id: string, high: number, time: number): Promise<number> {
-    for (let from = high; from > 0; ) {
+    for (let from = high; from > 0;) {
       const { messages = [], next } = await this.context.requestInBackground("pull", {
         conversation: id,
         from: String(from),
@@ -195,7 +195,7 @@ export class Arrivals {
 
   private async repliesUpTo({ conversation, root, read }: WireThread, high: number): Promise<Message[]> {
     const replies: Message[] = [];
-    for (let from = long(read) + 1; from <= high; ) {
+    for (let from = long(read) + 1; from <= high;) {
       const page = await this.context.requestInBackground("pull", {
         conversation,
         thread: root,

@@ -421,7 +421,7 @@ export class Changes {
     if (!isLater(present.head, present.activeAt ?? present.at)) return false;
     if (unsent.length === 0) return true;
 
-    for (let from = present.head; from !== undefined; ) {
+    for (let from = present.head; from !== undefined;) {
       const pull = { conversation: present.id, from: String(from), down: true, limit: PAGE };
       const { messages = [], next } = await this.link.ask<Responses["pull"]>({ pull }, true, signal);
       const later = messages.filter((message) => isLater(message.seq, message.at));

@@ -169,7 +169,7 @@ export class History {
       ...conversation.logs.map(({ revision }) => revision),
       coverage?.revision ?? Number.POSITIVE_INFINITY,
     );
-    for (let more = Number.isFinite(after); more; ) {
+    for (let more = Number.isFinite(after); more;) {
       const page = await (isBackground ? requestInBackground : request)("revisionsGet", {
         conversation: id,
         after: String(after),
