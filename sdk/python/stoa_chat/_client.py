@@ -6,11 +6,9 @@ import contextlib
 import dataclasses
 import os
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable
-from typing import Generic, Protocol, Self, TypeVar
+from typing import Protocol, Self
 
 from . import _native as native
-
-Value = TypeVar("Value", covariant=True)
 
 PAGE = 50
 
@@ -23,7 +21,7 @@ for _record in vars(native).values():
         _record.__repr__ = _record.__str__  # type: ignore[method-assign]
 
 
-class _NativeView(Protocol[Value]):
+class _NativeView[Value](Protocol):
     def current(self) -> Value: ...
     async def next(self) -> Value: ...
     async def load_more(self, count: int) -> None: ...
@@ -31,7 +29,7 @@ class _NativeView(Protocol[Value]):
     def stop(self) -> None: ...
 
 
-async def _until_closed(next_value: Callable[[], Awaitable[Value]]) -> AsyncIterator[Value]:
+async def _until_closed[Value](next_value: Callable[[], Awaitable[Value]]) -> AsyncIterator[Value]:
     while True:
         try:
             value = await next_value()
@@ -40,7 +38,7 @@ async def _until_closed(next_value: Callable[[], Awaitable[Value]]) -> AsyncIter
         yield value
 
 
-class View(Generic[Value]):
+class View[Value]:
     """A value that the client keeps up to date.
 
     `async for` yields the latest value and then each change, until the client closes. A slow loop skips values.

@@ -6,16 +6,15 @@ import json
 import shutil
 import sys
 import time
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 import stoa_chat as chat
 from stoa_chat import ChatClient, Connection, Content, SendState
 
 Json = dict[str, Any]
-Value = TypeVar("Value")
 
 
-class Screen(Generic[Value]):
+class Screen[Value]:
     """Shows the latest value of a view, until it is hidden or the client closes."""
 
     def __init__(self, view: chat.View[Value]) -> None:
@@ -36,7 +35,7 @@ class Screen(Generic[Value]):
             self.shown.set()
 
 
-async def show(view: chat.View[Value]) -> Screen[Value]:
+async def show[Value](view: chat.View[Value]) -> Screen[Value]:
     screen = Screen(view)
     await screen.shown.wait()
     if screen.updates.done():
