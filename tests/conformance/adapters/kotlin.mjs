@@ -10,6 +10,6 @@ const CLASSES = process.env.CONFORMANCE_KOTLIN ?? join(TARGET, "debug/sdk/kotlin
 const QUICK_JVM = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"];
 
 /** The arguments of `java` before the name of a class. */
-export const JVM_ARGS = [...QUICK_JVM, "-cp", `${CLASSES}:${CLASSES}/*`];
+export const JVM_ARGS = [...QUICK_JVM, "--enable-native-access=ALL-UNNAMED", "-cp", `${CLASSES}:${CLASSES}/*`];
 
 export const start = (context) => new AdapterProcess("java", [...JVM_ARGS, "AdapterKt"], context);

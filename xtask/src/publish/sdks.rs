@@ -13,7 +13,7 @@ const MAVEN_SETTINGS: &str = "<settings><servers><server><id>release</id>\
     <username>${env.MAVEN_USER}</username><password>${env.MAVEN_TOKEN}</password>\
     </server></servers></settings>";
 /// From version 3 on, it reads the project's description from the jar.
-const MAVEN_DEPLOY: &str = "org.apache.maven.plugins:maven-deploy-plugin:3.1.4:deploy-file";
+const MAVEN_DEPLOY: &str = "org.apache.maven.plugins:maven-deploy-plugin:3.2.0:deploy-file";
 
 /// Publishes each package whose registry is named and has a token.
 pub(super) fn publish(release: &mut Release, options: &Options) -> Result<()> {
