@@ -12,7 +12,9 @@ import { run } from "../../tests/harness/library.mjs";
  */
 export async function buildLibrary(folder) {
   const library = join(folder, "hardware.so");
-  await run("cc", ["-shared", "-fPIC", "-o", library, join(import.meta.dirname, "hardware.c"), "-ldl"]);
+  const source = join(import.meta.dirname, "hardware.c");
+  // C23, by the name that Debian 12's GCC knows too.
+  await run("cc", ["-std=c2x", "-shared", "-fPIC", "-o", library, source, "-ldl"]);
   return library;
 }
 

@@ -23,7 +23,7 @@ before(async () => {
   root = await installedServer();
   const library = join(scratch(), "without-sandbox.so");
   const source = join(ROOT, "tests/arm64/without-sandbox.c");
-  await output("aarch64-linux-gnu-gcc", ["-Wall", "-Werror", "-shared", "-fPIC", "-o", library, source]);
+  await output("aarch64-linux-gnu-gcc", ["-std=c2x", "-Wall", "-Werror", "-shared", "-fPIC", "-o", library, source]);
 
   // Workers get no environment. QEMU looks for each file below /etc/qemu-binfmt first, so only its programs see this.
   const etc = scratch();

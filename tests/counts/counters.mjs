@@ -58,7 +58,7 @@ export class Counters {
    */
   constructor(nodes, names) {
     const program = join(this.#folder, "counters");
-    execFileSync("cc", ["-o", program, join(import.meta.dirname, "counters.c")]);
+    execFileSync("cc", ["-std=c2x", "-o", program, join(import.meta.dirname, "counters.c")]);
 
     const allocators = allocatorsOf(nodes[0].pid);
     this.#threads = nodes.flatMap((node) => threadsOf(node.pid)).filter(({ name }) => names.test(name));
