@@ -40,7 +40,7 @@ async function startWorker(later, edit = (source) => source) {
 
   await writeFile(join(root, "keys.toml"), `[keys]\n${KEY} = "${SECRET}"\n`);
   const commands = start
-    .replace(/^python3 -m venv .*\n.* install .*\n/m, "")
+    .replace(/^python3\S* -m venv .*\n.* install .*\n/m, "")
     .replaceAll("backend", KEY)
     .replace("sudo awk", "awk")
     .replace("/etc/stoa", root);

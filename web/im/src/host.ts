@@ -58,7 +58,7 @@ export function afterAnyDelay(host: Host, ms: number, work: () => void): () => v
 
 type SocketClass = new (url: string, protocol: string) => unknown;
 
-/** The browser, or Node 22 and later. Elsewhere, give it a WebSocket such as that of the package `ws`. */
+/** The browser, or Node.js. Elsewhere, give it a WebSocket such as that of the package `ws`. */
 export function platform(Socket: SocketClass | undefined = globalThis.WebSocket): Host {
   if (Socket === undefined) throw new Error("There is no WebSocket here: give platform() one, such as that of the package ws.");
   return {
