@@ -2,7 +2,7 @@
 # smaller one: see docs/operating/docker.md. The syntax suits BuildKit, Docker's legacy builder and Buildah.
 
 # The mixer links FFmpeg's libraries, so both must be the same release of Debian.
-ARG RUST=docker.io/library/rust:1.95-slim-bookworm
+ARG RUST=docker.io/library/rust:1.100-slim-bookworm
 ARG BASE=docker.io/library/debian:12-slim
 
 FROM ${RUST} AS sources

@@ -30,7 +30,7 @@ jobs:
     timeout-minutes: 90
     container:
       # Ubuntu has its browsers only as snaps.
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # The tests make network namespaces, mount disks, kill parents of processes, and keep files in /dev/shm.
       options: --privileged --init --shm-size=4g
     steps:

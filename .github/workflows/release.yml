@@ -23,7 +23,7 @@ jobs:
     runs-on: ubuntu-24.04
     container:
       # The programs run on this release of Debian and later ones.
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # mmdebstrap and buildah mount file systems, and QEMU is registered in binfmt_misc.
       options: --privileged --init
     steps:
@@ -51,7 +51,7 @@ jobs:
       packages: write
     runs-on: ubuntu-24.04
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # buildah needs namespaces.
       options: --privileged --init
     steps:

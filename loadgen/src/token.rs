@@ -70,7 +70,7 @@ impl Key {
         let is_backend = !im && video.is_none();
         let (im_admin, node_admin) = (is_backend, is_backend);
         let claims = Claims { iss: &self.name, sub, exp, im, im_admin, node_admin, video };
-        let key = EncodingKey::from_secret(self.secret.as_bytes());
+        let key = EncodingKey::from_secret(self.secret.as_bytes())?;
         Ok(jsonwebtoken::encode(&Header::new(Algorithm::HS256), &claims, &key)?)
     }
 }

@@ -1,9 +1,10 @@
 //! Node transport: ordered bidirectional byte streams, opened by either side, over QUIC or in
 //! memory.
 
-use std::{collections::BTreeMap, io, net::IpAddr, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, convert::Infallible, io, net::IpAddr, sync::Arc, time::Duration};
 
 use futures_util::future::BoxFuture;
+use postcard::{DeserializerError, SerializerError, UnexpectedEnd};
 use proto::{cluster::ClusterId, id::NodeId, level::Level};
 use tokio::{
     io::{AsyncRead, AsyncWrite},
@@ -48,12 +49,24 @@ pub enum LinkError {
     /// The stream broke.
     #[error("a stream broke")]
     Broken(#[from] io::Error),
-    /// The other side said something that cannot be read.
-    #[error("a message cannot be read")]
-    Malformed(#[from] postcard::Error),
+    /// A message cannot be read or written, for this reason.
+    #[error("a message is malformed: {0}")]
+    Malformed(String),
     /// No answer came in time.
     #[error("request timed out")]
     Timeout,
+}
+
+impl From<DeserializerError<UnexpectedEnd, Infallible>> for LinkError {
+    fn from(error: DeserializerError<UnexpectedEnd, Infallible>) -> Self {
+        Self::Malformed(format!("{error:?}"))
+    }
+}
+
+impl From<SerializerError<Infallible, Infallible>> for LinkError {
+    fn from(error: SerializerError<Infallible, Infallible>) -> Self {
+        Self::Malformed(format!("{error:?}"))
+    }
 }
 
 pub(crate) const TOO_OLD: &str =

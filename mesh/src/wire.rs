@@ -121,7 +121,8 @@ pub(crate) async fn accept(
 ) -> Result<(Service, FrameSender, FrameReceiver), LinkError> {
     let Stream { writing, mut reading } = stream;
     let byte = reading.read_u8().await?;
-    let service = Service::from_byte(byte).ok_or(postcard::Error::DeserializeBadEnum)?;
+    let service = Service::from_byte(byte)
+        .ok_or_else(|| LinkError::Malformed(format!("there is no service {byte}")))?;
     Ok((
         service,
         FrameSender { into: writing, frame: Vec::new() },
@@ -145,7 +146,8 @@ impl FrameSender {
     /// # Errors
     /// The stream broke.
     pub async fn send_value(&mut self, value: &impl Serialize) -> Result<(), LinkError> {
-        let frame = postcard::to_extend(value, self.begin())?;
+        let mut frame = self.begin();
+        postcard::to_extend(value, &mut frame)?;
         self.end(frame).await
     }
 
@@ -158,7 +160,7 @@ impl FrameSender {
 
     async fn end(&mut self, mut frame: Vec<u8>) -> Result<(), LinkError> {
         let length = u32::try_from(frame.len().saturating_sub(LENGTH_BYTES));
-        let length = length.map_err(|_| postcard::Error::SerializeBufferFull)?;
+        let length = length.map_err(|_| LinkError::Malformed("it is too long".into()))?;
         if let Some(place) = frame.first_chunk_mut() {
             *place = length.to_le_bytes();
         }
@@ -191,7 +193,7 @@ impl FrameReceiver {
         };
         let length = usize::try_from(u32::from_le_bytes(length)).unwrap_or(usize::MAX);
         if length > FRAME_BYTES_MAX {
-            return Err(postcard::Error::DeserializeBadVarint.into());
+            return Err(LinkError::Malformed(format!("it has {length} bytes")));
         }
         let mut frame = BytesMut::zeroed(length);
         self.from.read_exact(&mut frame).await?;

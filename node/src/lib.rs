@@ -151,7 +151,6 @@ struct ServeArgs {
 }
 
 /// Parses the command line, runs the command and returns the exit code of the process.
-#[must_use]
 pub fn run_program() -> ExitCode {
     storage_io::permissions::restrict_umask();
     if library::launcher::is_requested() {

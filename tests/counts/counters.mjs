@@ -13,7 +13,11 @@ import { threadsOf } from "./threads.mjs";
 const KINDS = ["allocations", "systemCalls", "wakeUps"];
 
 /** Rust's allocations reach mimalloc by these, and those of libraries in C reach libc by the others. */
-const PROGRAM_ALLOCATORS = ["mi_malloc_aligned", "mi_zalloc_aligned", "mi_realloc_aligned"];
+const PROGRAM_ALLOCATORS = [
+  "mi_wmalloc_small",
+  "mi_wzalloc_small",
+  ...["mi_malloc", "mi_zalloc", "mi_realloc"].flatMap((name) => [name, `${name}_aligned`]),
+];
 const LIBC_ALLOCATORS = ["malloc", "calloc", "realloc"];
 
 /** @type {Map<string, string[]>} */

@@ -18,7 +18,7 @@ use crate::{
 /// the code" in CONTRIBUTING.md.
 const MEGABYTES_MAX: u64 = 173;
 /// The beginning of the compiler's version with which the budget was measured, on x86-64.
-const MEASURED_WITH: &str = "rustc 1.95.";
+const MEASURED_WITH: &str = "rustc 1.100.";
 /// How much more another compiler or processor may make of the same source.
 const OTHER_TOOLCHAIN_PERCENT: u64 = 25;
 /// How much more Clippy makes of it, which leaves out the compiler's first simplifications.

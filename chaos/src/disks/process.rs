@@ -190,8 +190,9 @@ impl Process {
             let now_s = jsonwebtoken::get_current_timestamp();
             claims.extend([("iss".into(), json!(KEY)), ("exp".into(), json!(now_s + 3_600))]);
         }
-        let key = EncodingKey::from_secret(SECRET.as_bytes());
-        let token = jsonwebtoken::encode(&Header::default(), &claims, &key).unwrap_or_default();
+        let token = EncodingKey::from_secret(SECRET.as_bytes())
+            .and_then(|key| jsonwebtoken::encode(&Header::default(), &claims, &key))
+            .unwrap_or_default();
         self.http
             .request(method, format!("http://127.0.0.1:{}{path}", self.port))
             .bearer_auth(token)

@@ -1,4 +1,5 @@
 //! The folders that cases begin from, made by real use.
+#![expect(deprecated, reason = "age prefers post-quantum keys, and backups have X25519 keys")]
 
 use std::{
     fs,

@@ -43,7 +43,7 @@ impl StateMachine for Chat {
     fn snapshot(&self) -> Vec<u8> {
         let rows: BTreeMap<&[u8], &[u8]> = self.rows.iter().collect();
         // Bytes go into memory: there is nothing to fail.
-        postcard::to_stdvec(&(self.at, rows)).unwrap_or_default()
+        postcard::to_vec(&(self.at, rows)).unwrap_or_default()
     }
 
     fn restore(bytes: &[u8]) -> Result<Self, Fault> {

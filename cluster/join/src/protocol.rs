@@ -119,7 +119,7 @@ pub enum Answer {
 /// Encodes a message.
 pub fn encode(message: &impl Serialize) -> Vec<u8> {
     // These types always encode, and no bytes would decode as none of them.
-    postcard::to_allocvec(message).unwrap_or_default()
+    postcard::to_vec(message).unwrap_or_default()
 }
 
 /// Decodes a whole message.

@@ -125,7 +125,7 @@ impl LevelRow {
 
     pub(crate) fn batch(self) -> io::Result<Batch> {
         let mut batch = Batch::new();
-        batch.put(LEVEL_KEY.to_vec(), postcard::to_stdvec(&self).map_err(io::Error::other)?);
+        batch.put(LEVEL_KEY.to_vec(), postcard::to_vec(&self).map_err(io::Error::other)?);
         Ok(batch)
     }
 }

@@ -43,7 +43,7 @@ impl Lineage {
 
     pub(crate) fn batch(&self) -> io::Result<Batch> {
         let mut batch = Batch::new();
-        batch.put(LINEAGE_KEY.to_vec(), postcard::to_stdvec(self).map_err(io::Error::other)?);
+        batch.put(LINEAGE_KEY.to_vec(), postcard::to_vec(self).map_err(io::Error::other)?);
         Ok(batch)
     }
 

@@ -5,7 +5,10 @@ use std::time::Duration;
 use openraft::{LinearizerOption, ReadPolicy};
 use serde::{Deserialize, Serialize};
 
-use crate::{raft::Raft, watches::MAJORITY_WITHIN};
+use crate::{
+    raft::{Raft, types::ReadError},
+    watches::MAJORITY_WITHIN,
+};
 
 /// A little more than the time between two heartbeats in one region. Polls among far voters still
 /// cause heartbeats: a longer time would delay the news that the majority is lost.
@@ -24,7 +27,7 @@ pub(crate) enum Freshness {
 }
 
 impl Freshness {
-    pub(crate) fn decode(request: &[u8]) -> postcard::Result<Self> {
+    pub(crate) fn decode(request: &[u8]) -> Result<Self, ReadError> {
         if request.is_empty() { Ok(Self::Linearizable) } else { postcard::from_bytes(request) }
     }
 }
@@ -46,11 +49,11 @@ mod tests {
 
     #[test]
     fn requests_pass_between_this_program_and_released_ones() {
-        let released = postcard::to_extend(&(), Vec::new()).unwrap();
+        let released = postcard::to_vec(&()).unwrap();
         assert_eq!(Freshness::decode(&released), Ok(Freshness::Linearizable));
 
         for freshness in [Freshness::Linearizable, Freshness::Recent] {
-            let request = postcard::to_extend(&freshness, Vec::new()).unwrap();
+            let request = postcard::to_vec(&freshness).unwrap();
             assert_eq!(Freshness::decode(&request), Ok(freshness));
             assert_eq!(postcard::from_bytes::<()>(&request), Ok(()));
         }

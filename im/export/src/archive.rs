@@ -104,7 +104,8 @@ pub(crate) fn disk_failure(cause: impl fmt::Display) -> NodeError {
 
 /// In UTC, since the format has no zones.
 fn date_time(at: LogTime) -> Option<DateTime> {
-    let at = Timestamp::from_millisecond(at.0.try_into().ok()?).ok()?.to_zoned(TimeZone::UTC);
+    let at =
+        Timestamp::from_millisecond(at.0.try_into().ok()?).ok()?.to_zoned_datetime(TimeZone::UTC);
     let [month, day, hour, minute, second] =
         [at.month(), at.day(), at.hour(), at.minute(), at.second()].map(i8::unsigned_abs);
     DateTime::from_date_and_time(at.year().unsigned_abs(), month, day, hour, minute, second).ok()

@@ -7,6 +7,7 @@
     clippy::allow_attributes_without_reason,
     clippy::large_enum_variant,
     clippy::use_self,
+    clippy::useless_borrows_in_formatting,
     clippy::too_many_lines,
     unused_qualifications,
     reason = "generated"

@@ -167,7 +167,7 @@ pub enum WireError {
 /// # Errors
 /// [`WireError::TooLong`]; `out` is unchanged then.
 pub fn write<M: Serialize>(message: &M, out: &mut Vec<u8>) -> Result<(), WireError> {
-    let body = postcard::to_stdvec(message).map_err(|_| WireError::Malformed)?;
+    let body = postcard::to_vec(message).map_err(|_| WireError::Malformed)?;
     let len = u32::try_from(body.len()).ok().filter(|_| body.len() <= MESSAGE_BYTES_MAX);
     let len = len.ok_or(WireError::TooLong(body.len()))?;
     out.extend_from_slice(&len.to_be_bytes());

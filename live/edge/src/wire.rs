@@ -262,7 +262,7 @@ where
 
 #[expect(clippy::expect_used, reason = "only sequences of unknown length fail")]
 pub(crate) fn encode(message: &impl Serialize) -> Bytes {
-    postcard::to_stdvec(message).expect("messages consist of vectors, texts and numbers").into()
+    postcard::to_vec(message).expect("messages consist of vectors, texts and numbers").into()
 }
 
 #[cfg(test)]

@@ -312,18 +312,18 @@ fn entries(answer: &[u8]) -> Option<Vec<Entry>> {
             Event::Start(element) => {
                 content.clear();
                 match element.local_name().as_ref() {
-                    b"CPIX" => is_cpix = true,
-                    b"ContentKey" | b"DRMSystem" => open = Some(entry(&element)),
+                    "CPIX" => is_cpix = true,
+                    "ContentKey" | "DRMSystem" => open = Some(entry(&element)),
                     _ => {}
                 }
             }
-            Event::Text(text) => content.extend_from_slice(&text),
-            Event::CData(text) => content.extend_from_slice(&text),
+            Event::Text(text) => content.extend_from_slice(text.as_bytes()),
+            Event::CData(text) => content.extend_from_slice(text.as_bytes()),
             Event::End(element) => match (element.local_name().as_ref(), &mut open) {
-                (b"ContentKey" | b"DRMSystem", _) => entries.extend(open.take()),
+                ("ContentKey" | "DRMSystem", _) => entries.extend(open.take()),
                 (name, Some(entry)) => {
                     let value = decode(&std::mem::take(&mut content));
-                    entry.values.extend(value.map(|value| (name.to_vec(), value)));
+                    entry.values.extend(value.map(|value| (name.as_bytes().to_vec(), value)));
                 }
                 (_, None) => {}
             },
@@ -336,9 +336,9 @@ fn entries(answer: &[u8]) -> Option<Vec<Entry>> {
 fn entry(element: &BytesStart<'_>) -> Entry {
     let attribute = |name: &str| {
         let found = element.try_get_attribute(name).ok()??;
-        Some(String::from_utf8_lossy(&found.value).into_owned())
+        Some(found.value.into_owned())
     };
-    let is_system = element.local_name().as_ref() == b"DRMSystem";
+    let is_system = element.local_name().as_ref() == "DRMSystem";
     Entry {
         key_id: attribute("kid").and_then(|id| KeyId::parse(&id)),
         system: is_system.then(|| attribute("systemId").unwrap_or_default().to_ascii_lowercase()),

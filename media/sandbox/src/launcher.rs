@@ -119,7 +119,6 @@ pub fn is_requested() -> bool {
 
 /// Confines this process and replaces it with the worker. It returns only on failure, from a
 /// probe, or from a built-in worker. `built_in` has those of other crates.
-#[must_use]
 pub fn launch(built_in: &[BuiltIn]) -> ExitCode {
     if env::args_os().nth(1).is_some_and(|argument| argument == PROBE) {
         let strict = Ruleset::default().set_compatibility(CompatLevel::HardRequirement);

@@ -82,12 +82,12 @@ fn flatness(samples: &[f64]) -> f64 {
     let bins = spectrum.get(BINS).unwrap_or_default();
     let powers: Vec<_> = bins.iter().map(|[re, im]| re * re + im * im + 1e-12).collect();
 
-    let of_band = |band: &[f64]| {
+    let of_band = |band: &[f64; BAND_BINS]| {
         let logarithm = band.iter().map(|power| power.ln()).sum::<f64>() / BAND_BINS as f64;
         // Weighted by its power: a tone stays a tone, although the other bands hold only hiss.
         logarithm.exp() * BAND_BINS as f64
     };
-    powers.chunks_exact(BAND_BINS).map(of_band).sum::<f64>() / powers.iter().sum::<f64>()
+    powers.as_chunks().0.iter().map(of_band).sum::<f64>() / powers.iter().sum::<f64>()
 }
 
 /// The discrete Fourier transform of [`SPECTRUM_SAMPLES`] complex values, by Cooley and Tukey.

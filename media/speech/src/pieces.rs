@@ -69,7 +69,7 @@ impl Cutter {
     pub fn push(&mut self, bytes: &[u8]) -> Vec<Piece> {
         self.samples.extend_from_slice(bytes);
         let mut pieces = Vec::new();
-        while let Some(frame) = self.samples.chunks_exact(FRAME_BYTES).nth(self.frames.len()) {
+        while let Some(frame) = self.samples.as_chunks::<FRAME_BYTES>().0.get(self.frames.len()) {
             let frame = self.judge(silence::level(frame));
             self.frames.push(frame);
             pieces.extend(self.due().and_then(|count| self.cut(count)));

@@ -69,20 +69,19 @@ pub(crate) fn read(xml: &str) -> Result<Vec<Cue>, SubtitleError> {
     reader.config_mut().allow_dangling_amp = true;
     let mut document = Document::default();
     loop {
-        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         let result = match reader.read_event() {
             Ok(Event::Start(root))
-                if document.open.is_empty() && root.local_name().as_ref() != b"tt" =>
+                if document.open.is_empty() && root.local_name().as_ref() != "tt" =>
             {
                 return Err(SubtitleError::NoCue);
             }
             Ok(Event::Start(element)) => document.open(&element),
             Ok(Event::End(_)) => document.open.pop().map(drop).ok_or(MALFORMED),
-            Ok(Event::Text(plain)) => document.add_plain(&text(&plain)),
-            Ok(Event::CData(plain)) => document.add_plain(&text(&plain)),
+            Ok(Event::Text(plain)) => document.add_plain(&plain),
+            Ok(Event::CData(plain)) => document.add_plain(&plain),
             Ok(Event::GeneralRef(name)) => {
-                let name = text(&name);
-                document.add(&reference(&name).unwrap_or_else(|| escape(&format!("&{name};"))))
+                let name: &str = &name;
+                document.add(&reference(name).unwrap_or_else(|| escape(&format!("&{name};"))))
             }
             Ok(Event::Eof) if document.open.is_empty() => return Ok(document.cues),
             Ok(Event::Eof) => Err("the document is cut off"),
@@ -110,26 +109,26 @@ impl Document {
         }
 
         match element.local_name().as_ref() {
-            b"tt" => self.rates = Rates::read(&attributes).ok_or("a rate is no positive number")?,
-            b"style" => {
+            "tt" => self.rates = Rates::read(&attributes).ok_or("a rate is no positive number")?,
+            "style" => {
                 let id = attributes.get("id").cloned().unwrap_or_default();
                 self.styles.insert(id, self.styling(&attributes));
             }
             _ if parent.is_hidden => {}
-            name if name == b"image" || attributes.contains_key("backgroundImage") => {
+            name if name == "image" || attributes.contains_key("backgroundImage") => {
                 return Err("the subtitle is an image, and text is expected");
             }
-            b"br" => self.add("\n")?,
-            name @ (b"body" | b"div" | b"p" | b"span") => {
+            "br" => self.add("\n")?,
+            name @ ("body" | "div" | "p" | "span") => {
                 let has_end = self.time(&mut scope, &attributes)?;
                 restyle(&mut scope.style, &self.styling(&attributes));
-                if name == b"p" {
+                if name == "p" {
                     scope.is_in_paragraph = true;
                     scope.paragraph_times = Some(scope.begin).zip(scope.end).filter(|_| has_end);
                     self.earlier_cues = self.cues.len();
                 }
             }
-            b"head" | b"metadata" | b"desc" | b"title" => scope.is_hidden = true,
+            "head" | "metadata" | "desc" | "title" => scope.is_hidden = true,
             _ => {}
         }
         self.open.push(scope);
@@ -262,7 +261,7 @@ impl Rates {
 }
 
 fn attributes(element: &BytesStart<'_>) -> Option<Attributes> {
-    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim().to_owned();
+    let text = |written: &str| written.trim().to_owned();
     let mut attributes = Attributes::new();
     for (count, attribute) in element.attributes().enumerate() {
         let attribute = attribute.ok().filter(|_| count < ATTRIBUTES_MAX)?;

@@ -125,7 +125,7 @@ impl Links {
 
 async fn exchange(connection: &Connection, own: Introduction) -> Option<Introduction> {
     let mut sent = connection.open_uni().await.ok()?;
-    sent.write_all(&postcard::to_stdvec(&own).ok()?).await.ok()?;
+    sent.write_all(&postcard::to_vec(&own).ok()?).await.ok()?;
     sent.finish().ok()?;
 
     let mut received = connection.accept_uni().await.ok()?;

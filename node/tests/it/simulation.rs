@@ -36,7 +36,7 @@ fn a_node_has_no_development_key_and_no_open_sign_up() {
     simulate(async |world| {
         let node = world.node(json!({})).await;
         let claims = json!({ "iss": "devkey", "nodeAdmin": true, "exp": now_ms() / 1_000 + 600 });
-        let secret = EncodingKey::from_secret(b"secret");
+        let secret = EncodingKey::from_secret(b"secret").unwrap();
         let developer = jsonwebtoken::encode(&Header::default(), &claims, &secret).unwrap();
         assert_eq!(node.anonymous().with_token(&developer).get("/v1/nodes").await.status, 401);
 

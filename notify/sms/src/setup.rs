@@ -232,7 +232,7 @@ fn country_set(
 ) -> Result<Option<BTreeSet<Country>>, ConfigError> {
     let named = names.iter().filter(|name| *name != "*");
     let set = named.map(|name| named_country(key, name)).collect::<Result<_, ConfigError>>()?;
-    Ok(Some(set).filter(|_| !names.is_empty() && !names.iter().any(|name| name == "*")))
+    Ok((!names.is_empty() && !names.iter().any(|name| name == "*")).then_some(set))
 }
 
 fn budgets(config: &Config) -> Result<BTreeMap<Country, u64>, ConfigError> {

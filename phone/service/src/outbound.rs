@@ -154,7 +154,9 @@ fn prepare(phone: &Arc<Phone>, order: &DialOrder) -> Result<(PhoneCall, LineTask
         call.hidden_numbers = vec![order.from.clone(), callee.user.clone()];
     }
     #[expect(deprecated, reason = "the SDKs still send it")]
-    let plays_ringback = request.play_dialtone || request.play_ringtone;
+    let plays_ringback = request.play_dialtone
+        || request.play_ringtone
+        || request.dialtone() != pb::SipDialtone::Disabled;
     call.audio.send_modify(|audio| audio.to_room = plays_ringback.then_some(Signal::RINGBACK));
 
     let name = match request.participant_name.as_str() {

@@ -406,7 +406,7 @@ fn sign(keys: &KeySet, key: Option<&str>, token: &Token) -> Result<String, SignE
 
 fn encode(name: &str, secret: &str, token: &Token) -> Result<String, SignError> {
     let token = Token { iss: name.to_owned(), ..token.clone() };
-    let key = EncodingKey::from_secret(secret.as_bytes());
+    let key = EncodingKey::from_secret(secret.as_bytes()).map_err(|_| SignError::Encoding)?;
     jsonwebtoken::encode(&Header::new(Algorithm::HS256), &token, &key)
         .map_err(|_| SignError::Encoding)
 }

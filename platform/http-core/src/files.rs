@@ -87,7 +87,6 @@ impl Files {
     }
 
     /// The answer to a request.
-    #[must_use]
     pub fn find<'a>(&self, request: FileRequest<'a>) -> BoxFuture<'a, FileAnswer> {
         (self.find)(request)
     }

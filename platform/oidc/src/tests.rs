@@ -40,7 +40,7 @@ fn only_a_private_key_of_the_provider_signs_an_id_token() {
 
     assert!(is_accepted(Algorithm::ES256, &key));
     assert!(!is_accepted(Algorithm::ES256, &new_key()));
-    assert!(!is_accepted(Algorithm::HS256, &EncodingKey::from_secret(b"abc")));
+    assert!(!is_accepted(Algorithm::HS256, &EncodingKey::from_secret(b"abc").unwrap()));
 }
 
 #[test]

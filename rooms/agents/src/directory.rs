@@ -28,7 +28,7 @@ pub(crate) enum PeerMessage {
 impl PeerMessage {
     /// Sends it. It may be lost.
     pub(crate) fn send(&self, mesh: &Mesh, nodes: impl IntoIterator<Item = NodeId>) {
-        let Ok(frame) = postcard::to_stdvec(self).map(Bytes::from) else { return };
+        let Ok(frame) = postcard::to_vec(self).map(Bytes::from) else { return };
         for node in nodes {
             if let Err(error) = mesh.send(node, Channel::Agents, frame.clone()) {
                 // No finding: it concerns one message.

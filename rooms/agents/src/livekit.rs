@@ -93,7 +93,7 @@ pub fn decode(frame: &[u8], encoding: Encoding) -> Option<Incoming> {
         Some(WorkerMessage::SimulateJob(request)) => {
             request.room.map_or(Incoming::Ignored, |room| Incoming::SimulateJob(room.name.into()))
         }
-        None => Incoming::Ignored,
+        Some(WorkerMessage::CreateJobToken(_)) | None => Incoming::Ignored,
     })
 }
 
@@ -167,11 +167,12 @@ pub fn dispatch_info(
         state: Some(pb::AgentDispatchState {
             jobs: jobs.map(job_info).collect(),
             created_at: nanoseconds(dispatch.created_at),
-            deleted_at: 0,
+            ..pb::AgentDispatchState::default()
         }),
         restart_policy: restart_policy.into(),
         deployment: spec.deployment.clone(),
         attributes: spec.attributes.clone().into_iter().collect(),
+        ..pb::AgentDispatch::default()
     }
 }
 
@@ -237,7 +238,7 @@ fn job_state(job: &Job) -> pb::JobState {
         updated_at: nanoseconds(ended_at.or(started_at).unwrap_or(job.created_at)),
         participant_identity: assignment.map(|run| run.identity.to_string()).unwrap_or_default(),
         worker_id: assignment.map(|run| run.worker.clone()).unwrap_or_default(),
-        agent_id: String::new(),
+        ..pb::JobState::default()
     }
 }
 
@@ -308,7 +309,10 @@ fn load(update: &pb::UpdateWorkerStatus) -> Report {
 
 fn job_status(update: pb::UpdateJobStatus) -> Option<Report> {
     let outcome = match pb::JobStatus::try_from(update.status).ok()? {
-        pb::JobStatus::JsPending | pb::JobStatus::JsRunning => return None,
+        // Only a job that no worker has is cancelled.
+        pb::JobStatus::JsPending | pb::JobStatus::JsRunning | pb::JobStatus::JsCancelled => {
+            return None;
+        }
         pb::JobStatus::JsSuccess => Outcome::Succeeded,
         pb::JobStatus::JsFailed if update.error.is_empty() => {
             Outcome::Failed("the worker reports that the job failed".to_owned())

@@ -75,7 +75,7 @@ impl KeyedRequest {
     ) -> Vec<ChatEvent> {
         let mut tx = Tx::new(view, batch, at, Rule::RequestGuards.level());
         if actor::existing(&tx, &self.user).is_ok()
-            && let Ok(output) = postcard::to_extend(output, Vec::new())
+            && let Ok(output) = postcard::to_vec(output)
         {
             let outcome = Outcome::Applied { digest: self.request.digest, output };
             remember(&mut tx, &self.user, self.request.key, &outcome);

@@ -37,9 +37,9 @@ pub(crate) fn encode<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
 
     let mut bytes = Vec::with_capacity(2 * ROW_BYTES);
     bytes.push(LAYOUT);
-    let bytes = postcard::to_extend(value, bytes);
-    assert!(bytes.is_ok(), "a row can be written");
-    bytes.unwrap_or_default()
+    let written = postcard::to_extend(value, &mut bytes);
+    assert!(written.is_ok(), "a row can be written");
+    bytes
 }
 
 /// Reads a row's bytes back.

@@ -153,8 +153,9 @@ pub enum Unreadable {
 /// # Errors
 /// The command holds a value that its own type refuses to decode.
 pub fn encode<D: Domain>(command: &D::Command) -> Result<Vec<u8>, Unreadable> {
-    let bytes = postcard::to_extend(&(D::TAG, command), Vec::with_capacity(COMMAND_BYTES_USUAL));
-    let bytes = bytes.map_err(|_| Unreadable::Malformed(D::TAG))?;
+    let mut bytes = Vec::with_capacity(COMMAND_BYTES_USUAL);
+    postcard::to_extend(&(D::TAG, command), &mut bytes)
+        .map_err(|_| Unreadable::Malformed(D::TAG))?;
     decode::<D>(bytes.get(1..).unwrap_or_default())?;
     Ok(bytes)
 }

@@ -163,7 +163,7 @@ impl<T: Serialize + DeserializeOwned> Table<(LogTime, T)> {
 /// The bytes of a row's value.
 #[expect(clippy::expect_used, reason = "a replica that cannot write its state must stop")]
 pub fn encode(value: &impl Serialize) -> Vec<u8> {
-    postcard::to_allocvec(value).expect("rows are serialisable")
+    postcard::to_vec(value).expect("rows are serialisable")
 }
 
 #[expect(clippy::panic, reason = "a replica whose rows are damaged must not go on")]

@@ -2,7 +2,9 @@
 //! compared byte by byte.
 
 use alloc::{collections::BTreeMap, vec::Vec};
+use core::convert::Infallible;
 
+use postcard::{DeserializerError, UnexpectedEnd};
 use proto::{
     id::{Identity, RoomName},
     time::LogTime,
@@ -54,15 +56,15 @@ impl Rooms {
         let image = Image { at: self.at, rooms };
         // Every type in the image has a known length and memory grows: there is nothing to fail.
         let mut bytes =
-            postcard::to_allocvec(&(SNAPSHOT_LAYOUT, image)).expect("room state is serialisable");
+            postcard::to_vec(&(SNAPSHOT_LAYOUT, image)).expect("room state is serialisable");
         let revocations = self.revocation_rows();
         let extension_of = |room: &OpenRoom| Some((room.name.clone(), RoomExtension::of(room)?));
         let extensions: Vec<_> = self.rooms.values().filter_map(extension_of).collect();
         if !revocations.is_empty() || !extensions.is_empty() {
-            bytes = postcard::to_extend(&revocations, bytes).expect("rows are serialisable");
+            postcard::to_extend(&revocations, &mut bytes).expect("rows are serialisable");
         }
         if !extensions.is_empty() {
-            bytes = postcard::to_extend(&extensions, bytes).expect("rows are serialisable");
+            postcard::to_extend(&extensions, &mut bytes).expect("rows are serialisable");
         }
         bytes
     }
@@ -211,7 +213,7 @@ fn read_room(row: &[u8]) -> Result<OpenRoom, RestoreError> {
 #[expect(clippy::expect_used, reason = "a replica that cannot write its state must stop")]
 pub(crate) fn write_row(layout: u16, value: &impl Serialize) -> Vec<u8> {
     // As in `snapshot`: there is nothing to fail.
-    postcard::to_allocvec(&(layout, value)).expect("rows are serialisable")
+    postcard::to_vec(&(layout, value)).expect("rows are serialisable")
 }
 
 /// Reads what [`write_row`] wrote.
@@ -227,6 +229,6 @@ pub(crate) fn read_row<'a, T: Deserialize<'a>>(
     if rest.is_empty() { Ok(value) } else { Err(RestoreError::Malformed) }
 }
 
-fn malformed(_: postcard::Error) -> RestoreError {
+fn malformed(_: DeserializerError<UnexpectedEnd, Infallible>) -> RestoreError {
     RestoreError::Malformed
 }

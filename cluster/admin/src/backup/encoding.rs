@@ -1,6 +1,7 @@
 //! Compression with zstd, and encryption with age (<https://age-encryption.org/v1>).
 //!
 //! What is encrypted is always compressed first, so `age -d | zstd -d` opens any such file.
+#![expect(deprecated, reason = "age prefers post-quantum keys, and backups have X25519 keys")]
 
 use std::{
     collections::BTreeMap,

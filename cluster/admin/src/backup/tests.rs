@@ -1,5 +1,6 @@
 //! Tests of locations without a node. Their rows are a text, so they need no cluster;
 //! `tests/e2e/storage/backup.test.mjs` has real ones.
+#![expect(deprecated, reason = "age prefers post-quantum keys, and backups have X25519 keys")]
 
 use std::{fs, io::Read as _, path::PathBuf};
 

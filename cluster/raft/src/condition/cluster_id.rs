@@ -24,7 +24,7 @@ pub(crate) fn read(view: &dyn View) -> Option<ClusterIdentity> {
 
 pub(crate) fn batch(identity: &ClusterIdentity) -> io::Result<Batch> {
     let mut batch = Batch::new();
-    batch.put(IDENTITY_KEY.to_vec(), postcard::to_stdvec(identity).map_err(io::Error::other)?);
+    batch.put(IDENTITY_KEY.to_vec(), postcard::to_vec(identity).map_err(io::Error::other)?);
     Ok(batch)
 }
 

@@ -107,7 +107,7 @@ impl Segment {
 
 /// What a segment begins with.
 pub(super) fn first_records(head: &Head, cluster: Option<ClusterId>) -> io::Result<Vec<u8>> {
-    let payload = postcard::to_stdvec(head).map_err(io::Error::other)?;
+    let payload = postcard::to_vec(head).map_err(io::Error::other)?;
     let head = Record { kind: Kind::Head, id: EntryId::default(), synced: 0, payload: &payload };
 
     let mut bytes = Vec::new();

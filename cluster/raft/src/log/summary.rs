@@ -28,7 +28,7 @@ pub(super) struct SegmentSummary {
 
 impl SegmentSummary {
     pub(super) fn write(&self, segment: &Path) -> io::Result<()> {
-        let body = postcard::to_stdvec(self).map_err(io::Error::other)?;
+        let body = postcard::to_vec(self).map_err(io::Error::other)?;
         let checksum = crc32fast::hash(&body).to_le_bytes();
         fs::write(path(segment), [checksum.as_slice(), &body].concat())
     }

@@ -256,7 +256,7 @@ fn the_entries_behind_the_rows_are_salvaged_unless_the_damage_may_have_taken_one
         fs::write(&segments(copy.path())[0], bytes).unwrap();
 
         let saved = super::salvage(copy.path(), SMALL, Some(base)).unwrap();
-        assert_eq!(saved.tail.as_ref(), Some(&tail).filter(|_| at < ends[1]), "flipped at {at}");
+        assert_eq!(saved.tail.as_ref(), (at < ends[1]).then_some(&tail), "flipped at {at}");
     }
 }
 

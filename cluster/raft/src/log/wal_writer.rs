@@ -94,7 +94,7 @@ impl QueueWorker for WalWriter {
 
         // A writer that closes is dropped here, so the folder is free before the caller hears of
         // it.
-        let next = Some(self).filter(|_| !closes);
+        let next = (!closes).then_some(self);
         callbacks.into_iter().for_each(|done| done(Ok(())));
         next
     }
@@ -289,7 +289,7 @@ impl Group {
             // Every group has it.
             Request::Committed => {}
             Request::Truncate { since, last, done } => {
-                let payload = postcard::to_stdvec(&last).unwrap_or_default();
+                let payload = postcard::to_vec(&last).unwrap_or_default();
                 let since = EntryId { index: since, ..EntryId::default() };
                 self.record(Kind::Truncate, since, payload.into());
                 head.last = last;

@@ -100,7 +100,7 @@ impl PendingProposals {
     /// A command was queued. Only the last that is expected wakes a proposer that pauses.
     pub(crate) fn on_queued(&self) {
         let count_down = |expected: usize| expected.checked_sub(1);
-        if self.expected.fetch_update(Ordering::AcqRel, Ordering::Acquire, count_down) == Ok(1) {
+        if self.expected.try_update(Ordering::AcqRel, Ordering::Acquire, count_down) == Ok(1) {
             self.changed.notify_one();
         }
     }

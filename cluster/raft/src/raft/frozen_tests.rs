@@ -46,9 +46,9 @@ fn same(bytes: &[u8], hex: &str) {
 /// The value is written as `hex`, and reads back whole.
 #[track_caller]
 fn frozen<T: Serialize + DeserializeOwned>(value: &T, hex: &str) {
-    let bytes = postcard::to_stdvec(value).unwrap();
+    let bytes = postcard::to_vec(value).unwrap();
     same(&bytes, hex);
-    same(&postcard::to_stdvec(&postcard::from_bytes::<T>(&bytes).unwrap()).unwrap(), hex);
+    same(&postcard::to_vec(&postcard::from_bytes::<T>(&bytes).unwrap()).unwrap(), hex);
 }
 
 fn membership() -> Membership<u64, Member> {

@@ -63,7 +63,9 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 use super::{
     snapshot::{Builder, Header, SnapshotFile, Snapshots},
-    types::{self, CommandBatch, LogId, RaftEntry, SnapshotMeta, StoredMembership, Types},
+    types::{
+        self, CommandBatch, LogId, RaftEntry, SnapshotMeta, StoredMembership, Types, WriteError,
+    },
 };
 use crate::{
     AppliedCommand, Event, StateMachine, Unreadable,
@@ -103,20 +105,20 @@ pub(crate) fn header(view: &dyn View) -> Header {
 }
 
 /// Writes the last entry's id and the log time: the part of a header that every round changes.
-fn put_position(batch: &mut Batch, header: &Header) -> postcard::Result<()> {
-    batch.put(POSITION_KEY.to_vec(), postcard::to_stdvec(&(header.last, header.at))?);
+fn put_position(batch: &mut Batch, header: &Header) -> Result<(), WriteError> {
+    batch.put(POSITION_KEY.to_vec(), postcard::to_vec(&(header.last, header.at))?);
     Ok(())
 }
 
 /// Writes a whole header.
-pub(crate) fn put_header(batch: &mut Batch, header: &Header) -> postcard::Result<()> {
+pub(crate) fn put_header(batch: &mut Batch, header: &Header) -> Result<(), WriteError> {
     put_position(batch, header)?;
-    batch.put(MEMBERSHIP_KEY.to_vec(), postcard::to_stdvec(&header.membership)?);
+    batch.put(MEMBERSHIP_KEY.to_vec(), postcard::to_vec(&header.membership)?);
     Ok(())
 }
 
 /// The rows of a header whose membership is new, which also mark its nodes' ids as used.
-fn membership_rows(header: &Header) -> postcard::Result<Batch> {
+fn membership_rows(header: &Header) -> Result<Batch, WriteError> {
     let mut batch = Batch::new();
     header.membership.nodes().for_each(|(node, _)| put_used(&mut batch, *node));
     put_header(&mut batch, header)?;

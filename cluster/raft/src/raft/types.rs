@@ -1,9 +1,11 @@
 //! openraft type configuration and the encoding of command batches.
 
+use std::convert::Infallible;
 use std::fmt;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use openraft::{EntryPayload, vote::leader_id_adv};
+use postcard::{DecodeError, DeserializerError, SerializerError, UnexpectedEnd};
 use proto::{
     cluster::ClusterId,
     level::{CLUSTER_TAG, Level},
@@ -168,11 +170,16 @@ pub(crate) const fn raft_vote(vote: Vote) -> RaftVote {
     }
 }
 
-pub(crate) fn stored_entry(entry: RaftEntry) -> postcard::Result<Entry> {
+/// Why a value cannot be turned into bytes.
+pub(crate) type WriteError = SerializerError<Infallible, Infallible>;
+/// Why bytes cannot be turned into a value.
+pub(crate) type ReadError = DeserializerError<UnexpectedEnd, Infallible>;
+
+pub(crate) fn stored_entry(entry: RaftEntry) -> Result<Entry, WriteError> {
     let (kind, payload) = match entry.payload {
         EntryPayload::Blank => (EntryKind::Blank, Bytes::new()),
         EntryPayload::Membership(membership) => {
-            (EntryKind::Membership, postcard::to_stdvec(&membership)?.into())
+            (EntryKind::Membership, postcard::to_vec(&membership)?.into())
         }
         EntryPayload::Normal(CommandBatch { at, batch }) => {
             let mut bytes = BytesMut::with_capacity(batch.len().saturating_add(8));
@@ -184,13 +191,13 @@ pub(crate) fn stored_entry(entry: RaftEntry) -> postcard::Result<Entry> {
     Ok(Entry { id: id_of(entry.log_id), kind, payload })
 }
 
-pub(crate) fn raft_entry(mut entry: Entry) -> postcard::Result<RaftEntry> {
+pub(crate) fn raft_entry(mut entry: Entry) -> Result<RaftEntry, ReadError> {
     let payload = match entry.kind {
         EntryKind::Blank => EntryPayload::Blank,
         EntryKind::Membership => EntryPayload::Membership(postcard::from_bytes(&entry.payload)?),
         EntryKind::Normal => {
             let at = entry.payload.try_get_u64_le();
-            let at = at.map_err(|_| postcard::Error::DeserializeUnexpectedEnd)?;
+            let at = at.map_err(|_| ReadError::Decode(DecodeError::Pop(UnexpectedEnd)))?;
             EntryPayload::Normal(CommandBatch { at, batch: entry.payload })
         }
     };

@@ -58,7 +58,7 @@ impl<W: Write> FrameWriter<W> {
     pub(crate) fn begin(mut into: W, level: Level, header: &impl Serialize) -> io::Result<Self> {
         into.write_all(&magic(level)?)?;
         let mut writer = Self { into, frame: vec![HEADER], frame_bytes: FRAME_BYTES, rows: 0 };
-        let header = postcard::to_stdvec(header).map_err(io::Error::other)?;
+        let header = postcard::to_vec(header).map_err(io::Error::other)?;
         writer.frame.extend_from_slice(&header);
         writer.end_frame()?;
         Ok(writer)

@@ -37,6 +37,7 @@ impl Rpc<'_> {
             restart_policy: request.restart_policy,
             deployment: request.deployment,
             attributes: request.attributes,
+            ..pb::RoomAgentDispatch::default()
         });
         let spec = spec.ok_or_else(|| TwirpError::invalid("restart_policy is unknown"))?;
 

@@ -82,7 +82,7 @@ const fn needs_key(action: &ChatAction) -> bool {
 }
 
 fn digest_of(action: &ChatAction) -> [u8; 8] {
-    let bytes = postcard::to_allocvec(action).unwrap_or_default();
+    let bytes = postcard::to_vec(action).unwrap_or_default();
     digest(&SHA256, &bytes).as_ref().first_chunk().copied().unwrap_or_default()
 }
 

@@ -90,9 +90,10 @@ impl User {
 
 /// Signs and checks.
 pub struct Tokens {
-    signs: EncodingKey,
-    checks: DecodingKey,
-    earlier: Vec<DecodingKey>,
+    /// `None`: the secret is empty.
+    signs: Option<EncodingKey>,
+    /// The current key first, then earlier ones.
+    checks: Vec<DecodingKey>,
     follows: hmac::Key,
     keys: Keys,
 }
@@ -122,17 +123,17 @@ impl Tokens {
     /// Signs with `secret`, and accepts tokens of API keys as well.
     #[must_use]
     pub fn new(secret: &Secret, keys: Keys) -> Self {
-        let (signs, checks) =
-            (EncodingKey::from_secret(secret.bytes()), DecodingKey::from_secret(secret.bytes()));
+        let signs = EncodingKey::from_secret(secret.bytes()).ok();
+        let checks = Vec::from_iter(DecodingKey::from_secret(secret.bytes()));
         let follows = hmac::Key::new(hmac::HMAC_SHA256, secret.bytes());
-        Self { signs, checks, earlier: Vec::new(), follows, keys }
+        Self { signs, checks, follows, keys }
     }
 
     /// Also accepts access tokens that were signed with `earlier` secrets.
     #[must_use]
-    pub fn accepting(self, earlier: &[Secret]) -> Self {
-        let earlier = earlier.iter().map(|secret| DecodingKey::from_secret(secret.bytes()));
-        Self { earlier: earlier.collect(), ..self }
+    pub fn accepting(mut self, earlier: &[Secret]) -> Self {
+        self.checks.extend(earlier.iter().flat_map(|it| DecodingKey::from_secret(it.bytes())));
+        self
     }
 
     /// Derives refresh tokens from `lasting`, so that a refresh which is repeated after the
@@ -157,7 +158,8 @@ impl Tokens {
             exp,
             by: (!access.provenance.is_empty()).then(|| provenance_to_text(&access.provenance)),
         };
-        jsonwebtoken::encode(&Header::new(Algorithm::HS256), &claims, &self.signs)
+        let key = self.signs.as_ref().ok_or(Error::Internal)?;
+        jsonwebtoken::encode(&Header::new(Algorithm::HS256), &claims, key)
             .map_err(|_| Error::Internal)
     }
 
@@ -242,8 +244,9 @@ impl Tokens {
 
     fn verify_own(&self, token: &str, now_s: u64) -> Result<(User, Provenance), Error> {
         let decode = |key| jsonwebtoken::decode::<Claims>(token, key, &validation());
-        let claims = decode(&self.checks)
-            .or_else(|error| self.earlier.iter().find_map(|key| decode(key).ok()).ok_or(error))
+        let (current, earlier) = self.checks.split_first().ok_or(Error::Internal)?;
+        let claims = decode(current)
+            .or_else(|error| earlier.iter().find_map(|key| decode(key).ok()).ok_or(error))
             .map_err(|error| match error.kind() {
                 jsonwebtoken::errors::ErrorKind::InvalidSignature => AuthError::Forged,
                 jsonwebtoken::errors::ErrorKind::InvalidAlgorithm

@@ -60,12 +60,12 @@ impl Index {
             return None;
         }
         let count = usize::try_from(u32::from_be_bytes(*count)).ok()?;
-        let entry = |bytes: &[u8]| {
+        let entry = |bytes: &[u8; ENTRY_BYTES]| {
             let (begins, rest) = bytes.split_first_chunk()?;
             Some((u64::from_be_bytes(*begins), u64::from_be_bytes(*rest.first_chunk()?)))
         };
         let all = rest.get(..count.checked_mul(ENTRY_BYTES)?)?;
-        let entries = all.chunks_exact(ENTRY_BYTES).map(entry).collect::<Option<_>>()?;
+        let entries = all.as_chunks().0.iter().map(entry).collect::<Option<_>>()?;
         let between = rest.get(all.len()..rest.len().saturating_sub(INDEX_END_BYTES));
         let gaps = between.map_or(Gaps::NONE, Gaps::read);
         Some(Self { track: u32::from_be_bytes(*track), entries, gaps })

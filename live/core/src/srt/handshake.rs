@@ -103,6 +103,6 @@ pub(super) fn parse_extensions(mut bytes: &[u8]) -> Option<Vec<(u16, &[u8])>> {
 
 /// Reads the text of an extension, which is padded with zeros and has each word's bytes reversed.
 pub(super) fn parse_text(content: &[u8]) -> Option<String> {
-    let bytes = content.chunks_exact(4).flat_map(|word| word.iter().rev().copied());
+    let bytes = content.as_chunks::<4>().0.iter().flat_map(|word| word.iter().rev().copied());
     String::from_utf8(bytes.take_while(|byte| *byte != 0).collect()).ok()
 }

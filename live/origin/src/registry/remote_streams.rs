@@ -66,7 +66,7 @@ impl RemoteStreams {
 
     fn acquire_permit(&self) -> Option<PullPermit> {
         let one_more = |copies| (copies < self.copies_max).then_some(copies + 1);
-        self.copies.fetch_update(Ordering::Relaxed, Ordering::Relaxed, one_more).ok()?;
+        self.copies.try_update(Ordering::Relaxed, Ordering::Relaxed, one_more).ok()?;
         metrics::gauge!("stoa_live_remote_streams").increment(1.0);
         Some(PullPermit { copies: Arc::clone(&self.copies) })
     }

@@ -76,7 +76,6 @@ impl SrtServer {
     /// Serves publishers. Ends when dropped, and every connection with it.
     ///
     /// The future is boxed so that the server is compiled here, and not in each caller.
-    #[must_use]
     pub fn serve(self) -> BoxFuture<'static, ()> {
         Box::pin(self.receive())
     }

@@ -169,7 +169,7 @@ async fn a_pull_is_in_its_file_at_level_0_and_sealed_in_the_log_after_the_raise(
     memory.set_level(Level::JOBS);
     until("the file is removed", || !file.exists()).await;
     is_live(&pulls).await;
-    let row = postcard::to_stdvec(log.state().jobs.all().next().unwrap()).unwrap();
+    let row = postcard::to_vec(log.state().jobs.all().next().unwrap()).unwrap();
     assert!(!String::from_utf8_lossy(&row).contains("password"));
     assert_eq!(pulls.list()[0].2.source, server.url("***"));
 }

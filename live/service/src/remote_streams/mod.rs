@@ -142,7 +142,7 @@ fn announced_streams(registry: &StreamRegistry) -> Vec<StreamName> {
 
 fn send(mesh: &Mesh, peers: &Peers, streams: &[StreamName]) {
     // Names can always be written.
-    let Ok(frame) = postcard::to_stdvec(streams) else { return };
+    let Ok(frame) = postcard::to_vec(streams) else { return };
     let frame = Bytes::from(frame);
     for node in peers.keys() {
         // What is lost is announced again.

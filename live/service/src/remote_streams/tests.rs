@@ -56,7 +56,7 @@ impl Pair {
     /// Says what is there, and waits until that is known here.
     async fn tell(&self) {
         let streams = self.there.published();
-        let frame = postcard::to_stdvec(&streams).unwrap().into();
+        let frame = postcard::to_vec(&streams).unwrap().into();
         self.reported.send((NODE, frame)).await.unwrap();
         let known = async {
             while self.here.remote_streams().into_keys().collect::<Vec<_>>() != streams {

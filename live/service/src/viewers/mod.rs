@@ -92,7 +92,7 @@ impl Announcer {
             return;
         }
         // Names and numbers can always be written.
-        let Ok(frame) = postcard::to_stdvec(&share).map(Bytes::from) else { return };
+        let Ok(frame) = postcard::to_vec(&share).map(Bytes::from) else { return };
 
         let peers = self.mesh.peers().borrow().clone();
         for node in peers.into_keys() {
@@ -177,6 +177,6 @@ mod tests {
 
         let share = share_of(&samples);
         assert_eq!(share[0].0, sample(6_999).stream);
-        assert!(postcard::to_stdvec(&share).unwrap().len() <= mesh::MESSAGE_BYTES_MAX);
+        assert!(postcard::to_vec(&share).unwrap().len() <= mesh::MESSAGE_BYTES_MAX);
     }
 }

@@ -103,7 +103,7 @@ pub(super) fn unfold(mut step: NewStep, steps: &mut Vec<NewStep>) {
     let translation = (StepKind::Translate, json!({"targetLanguage": target, "format": format}));
     let chain = [
         Some((StepKind::Subtitles, transcript)),
-        Some(translation).filter(|_| !is_in_target && !is_heard_in_english),
+        (!is_in_target && !is_heard_in_english).then_some(translation),
         Some((StepKind::Dub, json!({"language": target, "original": "removed"}))),
     ];
     for (kind, parameters) in chain.into_iter().flatten() {

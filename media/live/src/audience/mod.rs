@@ -165,7 +165,7 @@ impl Audience {
             return;
         }
         // Names and numbers can always be written.
-        let Ok(bytes) = postcard::to_stdvec(&message).map(Bytes::from) else { return };
+        let Ok(bytes) = postcard::to_vec(&message).map(Bytes::from) else { return };
 
         let mesh = &self.context.mesh;
         let peers = mesh.peers().borrow().clone();

@@ -38,12 +38,10 @@ impl Element {
                     let Some(parent) = open.last_mut() else { return Some(element) };
                     parent.children.push(element);
                 }
-                (Event::Text(text), Some(element)) => element.text += str::from_utf8(&text).ok()?,
-                (Event::CData(text), Some(element)) => {
-                    element.text += str::from_utf8(&text).ok()?;
-                }
+                (Event::Text(text), Some(element)) => element.text += &*text,
+                (Event::CData(text), Some(element)) => element.text += &*text,
                 (Event::GeneralRef(name), Some(element)) => {
-                    let reference = format!("&{};", str::from_utf8(&name).ok()?);
+                    let reference = format!("&{};", &*name);
                     element.text += &*unescape(&reference).unwrap_or_default();
                 }
                 (Event::Eof, _) => return None,
@@ -54,14 +52,13 @@ impl Element {
     }
 
     fn new(start: &BytesStart<'_>) -> Option<Self> {
-        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        let mut element = Self { name: text(start.local_name().as_ref()), ..Self::default() };
+        let mut element = Self { name: start.local_name().as_ref().to_owned(), ..Self::default() };
         for attribute in start.attributes().take(ATTRIBUTES_MAX) {
             let attribute = attribute.ok()?;
-            let written = text(&attribute.value);
+            let written = &attribute.value;
             // Manifests written by hand have bare ampersands in their URLs.
-            let value = unescape(&written).map_or_else(|_| written.clone(), String::from);
-            element.attributes.push((text(attribute.key.local_name().as_ref()), value));
+            let value = unescape(written).unwrap_or_else(|_| written.clone()).into_owned();
+            element.attributes.push((attribute.key.local_name().as_ref().to_owned(), value));
         }
         Some(element)
     }

@@ -41,7 +41,8 @@ impl Key {
     pub(crate) fn sign(&self, mut claims: Value) -> String {
         claims["iss"] = self.0["name"].clone();
         claims["exp"] = (now_ms() / 1_000 + 600).into();
-        let secret = EncodingKey::from_secret(self.0["secret"].as_str().unwrap().as_bytes());
+        let secret =
+            EncodingKey::from_secret(self.0["secret"].as_str().unwrap().as_bytes()).unwrap();
         jsonwebtoken::encode(&Header::default(), &claims, &secret).unwrap()
     }
 

@@ -18,7 +18,8 @@ fn encode(part: &Value) -> String {
 /// A token with good claims for Ada, and this header and signature.
 fn signed_with(header: &Header, secret: &str) -> String {
     let claims = claims_of(&sign(json!({ "sub": "ada", "im": true })));
-    jsonwebtoken::encode(header, &claims, &EncodingKey::from_secret(secret.as_bytes())).unwrap()
+    jsonwebtoken::encode(header, &claims, &EncodingKey::from_secret(secret.as_bytes()).unwrap())
+        .unwrap()
 }
 
 /// Checks that a token reads nothing, creates nothing and opens no socket.

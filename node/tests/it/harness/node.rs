@@ -45,7 +45,8 @@ pub(crate) fn secret_of(key: &str) -> String {
 pub(crate) fn sign(claims: Value) -> String {
     let mut all = json!({ "iss": API_KEY, "exp": now_ms() / 1_000 + TOKEN_LIFE_S });
     merge(&mut all, claims);
-    let key = EncodingKey::from_secret(secret_of(all["iss"].as_str().unwrap_or("")).as_bytes());
+    let key =
+        EncodingKey::from_secret(secret_of(all["iss"].as_str().unwrap_or("")).as_bytes()).unwrap();
     jsonwebtoken::encode(&Header::default(), &all, &key).unwrap()
 }
 

@@ -130,7 +130,7 @@ async fn statistics(
 
 fn read_day(query: &Query, field: &str) -> Result<Option<Day>, Error> {
     let read = |text: &str| {
-        let midnight = text.parse::<Date>().ok()?.to_zoned(TimeZone::UTC).ok()?;
+        let midnight = text.parse::<Date>().ok()?.to_zoned_datetime(TimeZone::UTC).ok()?;
         Some(Day::of(LogTime(midnight.timestamp().as_millisecond().try_into().unwrap_or(0))))
     };
     let invalid = || Error::field(field, "this is not a day such as 2030-01-31");

@@ -128,13 +128,10 @@ impl PhoneService {
         let trace = self.0.traces.of_call(&id);
         self.0.submit_within_limits(&SipCallCommand::Transfer { id, limits }).await?;
         let (result, outcome) = oneshot::channel();
-        let order = TransferOrder {
-            target,
-            headers,
-            within,
-            plays_ringback: request.play_dialtone,
-            result,
-        };
+        #[expect(deprecated, reason = "the SDKs still send it")]
+        let plays_ringback =
+            request.play_dialtone || request.dialtone != i32::from(pb::SipDialtone::Disabled);
+        let order = TransferOrder { target, headers, within, plays_ringback, result };
         let _ = transfers.send(order).await;
         transfer_response(outcome.await.unwrap_or(Err(TransferFailure::CallEnded)), &trace)
     }

@@ -219,7 +219,7 @@ impl RequestLimiter {
     pub fn socket(&self) -> Result<SocketPermit, Error> {
         let most = self.limits.get().sockets_max;
         let taken =
-            self.sockets.fetch_update(Relaxed, Relaxed, |open| (open < most).then_some(open + 1));
+            self.sockets.try_update(Relaxed, Relaxed, |open| (open < most).then_some(open + 1));
         taken.map(|_| SocketPermit { open: Arc::clone(&self.sockets), guest: None }).map_err(|_| {
             metrics::counter!("stoa_gateway_sockets_refused_total").increment(1);
             Error::Overloaded

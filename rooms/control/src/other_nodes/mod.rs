@@ -206,7 +206,7 @@ impl Control {
         if nodes.is_empty() {
             return;
         }
-        let Ok(frame) = postcard::to_stdvec(data).map(Bytes::from) else { return };
+        let Ok(frame) = postcard::to_vec(data).map(Bytes::from) else { return };
         let frame = match flow {
             Some(flow) => flow.count(frame),
             None => frame,

@@ -167,7 +167,7 @@ impl Control {
     /// Tells one node, or else all, of a local track's backup stream, if it has one.
     pub(crate) fn report_backup_stream(&mut self, sid: &TrackSid, to: Option<NodeId>) {
         let Some(stream) = self.index.backup_streams.get(sid) else { return };
-        let Ok(encodings) = postcard::to_stdvec(&stream.encodings) else { return };
+        let Ok(encodings) = postcard::to_vec(&stream.encodings) else { return };
         let backup_stream = Some(BackupStream { track: sid.as_str().to_owned(), encodings });
         let message = Message { backup_stream, ..Message::default() };
         for node in to.map_or_else(|| self.relay.nodes(), |node| [node].into()) {

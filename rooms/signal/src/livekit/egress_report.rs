@@ -139,7 +139,11 @@ pub fn stream_outputs(urls: Vec<String>) -> Vec<pb::StreamOutput> {
     if urls.is_empty() {
         return Vec::new();
     }
-    vec![pb::StreamOutput { protocol: pb::StreamProtocol::Rtmp.into(), urls }]
+    vec![pb::StreamOutput {
+        protocol: pb::StreamProtocol::Rtmp.into(),
+        urls,
+        destinations: Vec::new(),
+    }]
 }
 
 /// The info as webhooks carry it. Each crate that did this itself would compile its own writer.

@@ -115,7 +115,7 @@ fn who_does_not_read_holds_the_sender_back_and_loses_nothing() {
 }
 
 /// Broadcasts messages of 10 kB to one client, and returns the last one's payload.
-fn broadcast(world: &mut World, peer: PeerId, messages: usize) -> Bytes {
+fn broadcast(world: &World, peer: PeerId, messages: usize) -> Bytes {
     let mut last = Bytes::new();
     for _ in 0..messages {
         last = Bytes::from(vec![0; 10_000]);
@@ -139,14 +139,14 @@ fn a_slow_client_gets_every_broadcast_late_or_is_disconnected() {
     world.until("the client is reached", |w| !w.clients[client].publisher.data.is_empty());
 
     world.clients[client].is_frozen = true;
-    let last = broadcast(&mut world, id, 40);
+    let last = broadcast(&world, id, 40);
     world.until("the sender is let go", |_| last.is_unique());
     world.clients[client].is_frozen = false;
     world.until("everything arrives", |w| w.clients[client].publisher.data.len() == 41);
     assert!(!is_too_slow(&world));
 
     world.clients[client].is_frozen = true;
-    broadcast(&mut world, id, 300);
+    broadcast(&world, id, 300);
     world.until("it is disconnected", |w| is_too_slow(w));
 }
 
@@ -156,7 +156,7 @@ fn a_client_that_connects_after_its_queue_has_overflowed_is_disconnected() {
     let client = world.join(0, PeerMode::Single, &[(Audio, RecvOnly, &[])]);
     let id = world.clients[client].id;
     world.clients[client].is_frozen = true;
-    broadcast(&mut world, id, 60);
+    broadcast(&world, id, 60);
     let dropped = |w: &World| w.shards.handles[0].counters.dropped(DropReason::DataSlow);
     world.until("the messages are dropped", |w| dropped(w) == 60);
     assert!(!is_too_slow(&world), "a client without a data channel misses nothing");

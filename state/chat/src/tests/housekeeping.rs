@@ -71,7 +71,7 @@ fn a_group_that_keeps_messages_for_a_day_forgets_older_ones_and_nothing_else() {
     let trimmed =
         |event: &ChatEvent| matches!(event, ChatEvent::Trimmed { first: Sequence(3), .. });
     assert!(world.events.iter().any(trimmed));
-    let rows = world.rows.iter().filter(|(key, _)| [b't', b'r'].contains(&key[1]));
+    let rows = world.rows.iter().filter(|(key, _)| b"tr".contains(&key[1]));
     assert_eq!(rows.count(), 0, "nothing is left of what is gone");
 }
 

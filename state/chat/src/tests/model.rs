@@ -104,7 +104,7 @@ proptest! {
             let _outcome = run(&mut rows, step);
         }
         let step = picked.get(&steps);
-        let mut bytes = postcard::to_allocvec(&step.1).unwrap();
+        let mut bytes = postcard::to_vec(&step.1).unwrap();
         for (place, byte) in &noise {
             let place = place.index(bytes.len());
             bytes[place] = *byte;

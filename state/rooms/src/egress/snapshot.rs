@@ -79,7 +79,7 @@ fn write(layout: u16, value: &impl Serialize) -> Vec<u8> {
 #[expect(clippy::expect_used, reason = "a replica that cannot write its state must stop")]
 fn bytes(value: &impl Serialize) -> Vec<u8> {
     // Every type in a row has a known length and memory grows: there is nothing to fail.
-    postcard::to_allocvec(value).expect("egresses are serialisable")
+    postcard::to_vec(value).expect("egresses are serialisable")
 }
 
 fn read_egress(row: &[u8]) -> Result<Egress, RestoreError> {

@@ -62,7 +62,7 @@ fn every_cut_of_a_snapshot_and_every_longer_one_is_refused() {
 
 #[test]
 fn a_snapshot_of_another_layout_is_named() {
-    let bytes = postcard::to_allocvec(&(SNAPSHOT_LAYOUT + 1)).unwrap();
+    let bytes = postcard::to_vec(&(SNAPSHOT_LAYOUT + 1)).unwrap();
     let found = SNAPSHOT_LAYOUT + 1;
     assert_eq!(Rooms::restore(&bytes), Err(RestoreError::Layout { found }));
 }

@@ -152,7 +152,7 @@ impl SegmentWriter {
 }
 
 fn add_to_index(index: &mut BlockBuilder, key: &[u8], place: &impl Serialize) -> io::Result<()> {
-    let place = postcard::to_stdvec(place).map_err(io::Error::other)?;
+    let place = postcard::to_vec(place).map_err(io::Error::other)?;
     index.push((key, Some(&place)));
     Ok(())
 }

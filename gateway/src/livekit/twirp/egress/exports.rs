@@ -92,7 +92,7 @@ impl SpecReader<'_> {
             (Ok(Type::Mp4), _) | (Ok(Type::DefaultFiletype), Some("mp4")) => Container::Mp4,
             (Ok(Type::Ogg), _) | (Ok(Type::DefaultFiletype), Some("ogg")) => Container::Ogg,
             (Ok(Type::Mp3), _) | (Ok(Type::DefaultFiletype), Some("mp3")) => Container::Mp3,
-            (Err(_), _) | (_, Some("webm")) => {
+            (Ok(Type::Mcap) | Err(_), _) | (_, Some("webm")) => {
                 let msg = "file_type: only MP4, OGG and MP3 are supported";
                 return Err(TwirpError::unimplemented(msg));
             }

@@ -16,14 +16,14 @@ pub(super) fn with_size(svg: &str) -> Option<String> {
         }
     };
 
-    let mut tag = format!("<{}", str::from_utf8(root.name().0).ok()?);
+    let mut tag = format!("<{}", root.name().0);
     let mut width = None;
     let mut height = None;
     let mut view_box = None;
     for attribute in root.attributes() {
         let attribute = attribute.ok()?;
-        let name = str::from_utf8(attribute.key.0).ok()?;
-        let value = str::from_utf8(&attribute.value).ok()?;
+        let name = attribute.key.0;
+        let value = &*attribute.value;
         match name {
             "width" => width = Length::absolute(value),
             "height" => height = Length::absolute(value),

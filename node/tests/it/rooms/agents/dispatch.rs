@@ -22,7 +22,7 @@ async fn agent_names(node: &Node, room: &str) -> Vec<String> {
 fn verified(token: &str) -> Value {
     // The library reads the machine's clock.
     let signature_only = Validation { validate_exp: false, ..Validation::default() };
-    let key = DecodingKey::from_secret(API_SECRET.as_bytes());
+    let key = DecodingKey::from_secret(API_SECRET.as_bytes()).unwrap();
     jsonwebtoken::decode(token, &key, &signature_only).unwrap().claims
 }
 

@@ -2,7 +2,6 @@
 
 use livekit_protocol as pb;
 use proptest::prelude::*;
-use prost::Message as _;
 
 use super::*;
 

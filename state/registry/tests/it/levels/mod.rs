@@ -109,7 +109,7 @@ fn decode<D: Domain>(bytes: &[u8]) -> D::Command {
 }
 
 fn variant(action: &impl Serialize) -> u8 {
-    postcard::to_allocvec(action).unwrap()[0]
+    postcard::to_vec(action).unwrap()[0]
 }
 
 /// The variant of a command's action, and of the action within that.

@@ -126,11 +126,11 @@ fn specs_from_before_there_were_recordings_are_read() {
         let around = (canvas.background, canvas.names, &canvas.watermark);
         let before = (&layout, &video, &audio, around, &target);
         // Something follows in every row and command.
-        let bytes = postcard::to_allocvec(&(before, 7_u8)).unwrap();
+        let bytes = postcard::to_vec(&(before, 7_u8)).unwrap();
         let (canvas, targets) = (canvas.clone(), target.clone());
         let spec = EgressSpec { layout, video, audio, canvas, targets, ..EgressSpec::default() };
         assert_eq!(postcard::from_bytes(&bytes), Ok((spec.clone(), 7_u8)));
-        let bytes = postcard::to_allocvec(&spec).unwrap();
+        let bytes = postcard::to_vec(&spec).unwrap();
         assert_eq!(postcard::from_bytes(&bytes), Ok(spec));
     }
 }
@@ -140,12 +140,12 @@ fn specs_from_before_there_were_recordings_are_read() {
 #[test]
 fn a_spec_is_written_as_before_unless_its_canvas_has_pictures() {
     let mut spec = EgressSpec::default();
-    let first = |spec: &EgressSpec| postcard::to_allocvec(spec).unwrap()[0];
+    let first = |spec: &EgressSpec| postcard::to_vec(spec).unwrap()[0];
     assert_eq!(first(&spec), 5);
     spec.canvas.backdrop = Some("hall.jpg".into());
     assert_eq!(first(&spec), 6);
     for spec in [EgressSpec { joins_show: true, ..spec.clone() }, spec] {
-        let bytes = postcard::to_allocvec(&spec).unwrap();
+        let bytes = postcard::to_vec(&spec).unwrap();
         assert_eq!(postcard::from_bytes(&bytes), Ok(spec));
     }
 }
