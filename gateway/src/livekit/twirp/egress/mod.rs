@@ -86,6 +86,10 @@ impl Rpc<'_> {
     }
 
     async fn update_stream(&self, request: pb::UpdateStreamRequest) -> Outcome {
+        if !request.add_destinations.is_empty() {
+            let message = "add_destinations is not supported; use add_output_urls";
+            return Err(TwirpError::unimplemented(message));
+        }
         if let Some(web) = self.web_egresses_with(&request.egress_id)? {
             return self.form.write(&web.update_stream(&self.caller.key, request).await?);
         }

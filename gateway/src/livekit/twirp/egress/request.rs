@@ -172,6 +172,9 @@ pub(super) fn rtmp_urls<'a>(
         if !matches!(protocol, Ok(pb::StreamProtocol::DefaultProtocol | pb::StreamProtocol::Rtmp)) {
             return Err(TwirpError::unimplemented("streams are sent by RTMP only"));
         }
+        if !output.destinations.is_empty() {
+            return Err(TwirpError::unimplemented("destinations is not supported; use urls"));
+        }
         urls.extend(output.urls.iter().cloned());
     }
     Ok(urls)

@@ -94,6 +94,12 @@ async fn what_is_not_supported_or_allowed_is_said() {
             json!({"roomName": "hall", "file": {"filepath": "{track_id}.mp4"}}),
             "invalid_argument",
         ),
+        (
+            "StartRoomCompositeEgress",
+            json!({"roomName": "hall", "streamOutputs": [{"destinations": [{"id": "cdn"}]}]}),
+            "unimplemented",
+        ),
+        ("UpdateStream", json!({"addDestinations": [{"id": "cdn"}]}), "unimplemented"),
         ("StartEgress", json!({}), "invalid_argument"),
         ("UpdateEgress", json!({}), "unimplemented"),
         ("StopEgress", json!({"egressId": "EG_1"}), "not_found"),
