@@ -135,8 +135,11 @@ fn refusal(media: &Media) -> String {
     line.chars().filter(|c| !c.is_control()).take(100).chain("\r\n".chars()).collect()
 }
 
-/// Keeps the lines of the form `k=value`. `sdp-types` 0.1.8 panics at the line after any other.
+/// Leaves out what telephones get wrong, `sdp-types` refuses, and no call needs: lines that are not
+/// of the form `k=value`, the origin, whose name may have spaces, and NULs and carriage returns.
 fn without_stray_lines(text: &[u8]) -> Vec<u8> {
     let is_field = |line: &&[u8]| line.iter().position(|byte| *byte == b'=') == Some(1);
-    text.split_inclusive(|byte| *byte == b'\n').filter(is_field).flatten().copied().collect()
+    let lines = text.split_inclusive(|byte| *byte == b'\n').filter(is_field);
+    let bytes = lines.filter(|line| !line.starts_with(b"o=")).flatten();
+    bytes.copied().filter(|byte| !b"\0\r".contains(byte)).collect()
 }

@@ -31,8 +31,9 @@ fn an_answer_keeps_the_peers_numbers_and_refuses_video() {
 }
 
 #[test]
-fn a_line_that_is_no_field_is_skipped() {
-    let offer = ["m=audio 4000 RTP/AVP 8", "stray", "a=sendonly"];
+fn a_stray_line_a_wrong_origin_and_a_nul_are_skipped() {
+    let offer =
+        ["o=My PBX 1 2 IN IP4 192.0.2.1", "m=audio 4000 RTP/AVP 8", "stray", "a=sendonly\0"];
     let text = answer(&mut negotiator(Encryption::Disabled), &offer).unwrap();
     assert!(text.contains("a=recvonly"), "{text}");
 }
