@@ -46,6 +46,7 @@ mod chat_restore;
 pub mod dates;
 mod domain;
 pub mod egress;
+mod egress_empty_rooms;
 mod egress_room_table;
 pub mod endings;
 pub mod erasure_table;

@@ -18,7 +18,7 @@ use crate::{
     Domain, Tick, Transaction,
     application_limits::Demand,
     application_sweep::{SWEPT_ROWS_MAX, Sweep, first_text},
-    egress, hosting, moved_participants, outbox,
+    egress_empty_rooms, hosting, moved_participants, outbox,
     snapshot::{self, MEMBER, REVOKED, ROOM, ROOM_HEAD},
 };
 
@@ -125,7 +125,7 @@ impl Domain for Rooms {
         let due = rooms.due(tick.now, tick.level);
         let due = due
             .filter(|room| !tick.state.admissions.keeps_open(room, rooms, tick.now, tick.level))
-            .filter(|room| !egress::keeps_open(tick, room))
+            .filter(|room| !egress_empty_rooms::keeps_open(tick, room))
             .take(EXPIRIES_MAX);
         let command = |room: &RoomName, action| RoomCommand { room: room.clone(), action };
         let mut commands: Vec<_> = due.map(|room| command(room, RoomAction::Expire)).collect();

@@ -6,7 +6,7 @@
 //!
 //! | subject | while it is withdrawn | it is lifted |
 //! |---|---|---|
-//! | an API key | its things are refused or paused, and its egresses stop | if it returns unchanged |
+//! | an API key | its things are refused or paused; its egresses stop | if it returns unchanged |
 //! | an application | it is suspended | if its section or one of its keys returns |
 //!
 //! Credentials ask [`Provenance::has_ended`] or [`withdrawal_table::is_suspended`], running work

@@ -4,11 +4,10 @@
 //!
 //! Codemap: `auto` the egresses that rooms start by themselves; `jobs` those that egresses queue;
 //! `applications` their limits and names; `paths` their claims in buckets; `predicted_paths` what
-//! older feature levels have instead; `empty_rooms` the rooms that stay open for them.
+//! older feature levels have instead.
 
 mod applications;
 mod auto;
-mod empty_rooms;
 mod jobs;
 mod paths;
 mod predicted_paths;
@@ -26,7 +25,6 @@ use proto::{
     room,
 };
 
-pub(crate) use self::empty_rooms::keeps_open;
 pub use self::{
     auto::is_automated,
     jobs::{ExportJob, WebhookJob},
@@ -35,7 +33,7 @@ pub use self::{
 use crate::{
     Domain, State, Tick, Transaction,
     application_sweep::{ROWS_EACH, Sweep, first_text},
-    egress_room_table,
+    egress_empty_rooms, egress_room_table,
     endings::{self, Thing},
     jobs::Leased,
     outbox,
@@ -105,7 +103,7 @@ impl Domain for Egresses {
         changes.extend(egresses.follow(at, events));
         commit(tx, changes);
         auto::follow(tx, events);
-        empty_rooms::follow(tx, events);
+        egress_empty_rooms::follow(tx, events);
     }
 
     fn follow_ending(tx: &mut Transaction<'_>, thing: &Thing) {

@@ -12,11 +12,10 @@ use proto::{
     room::{LeaveReason, RoomEvent, event::EventKind},
 };
 
-use super::Egresses;
-use crate::{Table, Tick, Transaction, mix_room::is_mix_room};
+use crate::{Table, Tick, Transaction, egress_room_table::TAG, mix_room::is_mix_room};
 
 /// The open rooms that were last emptied by a node that failed or stopped, by name.
-const CUT_OFF: Table<()> = Table::of::<Egresses>(5);
+const CUT_OFF: Table<()> = Table::with_tag(TAG, 5);
 
 /// Whether an egress keeps an empty room open just now.
 pub(crate) fn keeps_open(tick: &Tick<'_>, room: &RoomName) -> bool {
@@ -33,7 +32,7 @@ pub(crate) fn keeps_open(tick: &Tick<'_>, room: &RoomName) -> bool {
 }
 
 /// Notes how each room was emptied.
-pub(super) fn follow(tx: &mut Transaction<'_>, events: &[RoomEvent]) {
+pub(crate) fn follow(tx: &mut Transaction<'_>, events: &[RoomEvent]) {
     if !tx.level.has(Rule::EgressEndsWithMeeting) {
         return;
     }
