@@ -892,6 +892,7 @@ export interface components {
             leaderChanges: number;
             level?: components["schemas"]["LevelStatus"] | null;
             logBytes: number;
+            mayBeClone?: boolean;
             node: number;
             nodes: components["schemas"]["ClusterNode"][];
             snapshot?: number | null;
@@ -2434,6 +2435,7 @@ export interface components {
             stream: string;
             transcript?: components["schemas"]["LiveTranscript"] | null;
             url?: string | null;
+            warnings?: string[];
             watermark?: components["schemas"]["LiveWatermark"] | null;
         };
         LiveTaskList: {
@@ -4501,6 +4503,7 @@ export interface components {
             url?: string;
         };
         StreamLinkSpec: {
+            recordedSince?: number;
             validFor?: number;
         };
         StreamLinks: {
