@@ -3,7 +3,7 @@
 use anyhow::Result;
 use aws_lc_rs::digest::{SHA256, digest};
 use platform_log::LogClient;
-use rcgen::{CertificateParams, CustomExtension, KeyPair};
+use rcgen::{PKCS_ECDSA_P256_SHA256, CertificateParams, CustomExtension, KeyPair};
 use rustls::{crypto::aws_lc_rs::sign::any_supported_type, sign::CertifiedKey};
 use state_cluster::certificates::{AcmeOrder, Challenge, Progress};
 use state_machine::jobs::{Job, JobKind as _};
@@ -26,7 +26,7 @@ pub(crate) fn certificate(challenge: Challenge) -> Result<CertifiedKey> {
     let proof = digest(&SHA256, challenge.key_authorization.as_bytes());
     let mut params = CertificateParams::new([challenge.domain])?;
     params.custom_extensions.push(CustomExtension::new_acme_identifier(proof.as_ref()));
-    let key = KeyPair::generate()?;
+    let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
     let chain = vec![params.self_signed(&key)?.into()];
     Ok(CertifiedKey::new(chain, any_supported_type(&key.into())?))
 }

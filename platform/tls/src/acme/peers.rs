@@ -7,7 +7,7 @@ use futures_util::{StreamExt as _, stream::FuturesUnordered};
 use mesh::{Channel, Mesh, NodeStream};
 use platform_log::LogClient;
 use proto::id::NodeId;
-use rcgen::KeyPair;
+use rcgen::{PKCS_ECDSA_P256_SHA256, KeyPair};
 use serde::{Deserialize, Serialize};
 use state_cluster::certificates::KeyId;
 use state_machine::jobs::Jobs;
@@ -66,7 +66,7 @@ impl Peers {
 
     /// A new P-256 key, stored here and on the connected nodes.
     pub(super) async fn generate_key(&self) -> Result<KeyPair> {
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         self.files.write(&key).await?;
         self.ask_all(&Request::Store(key.serialize_pem())).await;
         Ok(key)
