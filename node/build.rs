@@ -1,8 +1,13 @@
-//! The commit that `stoa --version` names.
+//! The commit and the build id that `stoa --version` names.
 
 use std::{env, path::Path, process::Command};
 
 fn main() {
+    // Debian's GCC asks the linker for a build id, but other builds of GCC do not.
+    if env::var("CARGO_CFG_TARGET_OS").is_ok_and(|system| system == "linux") {
+        println!("cargo::rustc-link-arg-bins=-Wl,--build-id=sha1");
+    }
+
     println!("cargo::rerun-if-env-changed=STOA_COMMIT");
     let given = env::var("STOA_COMMIT").unwrap_or_default();
     // Cargo marks the checkouts of `cargo install --git`.
