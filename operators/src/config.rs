@@ -2,7 +2,7 @@
 
 use std::{fmt, time::Duration};
 
-use platform_oidc::{Registration, secure_url};
+use platform_oidc::{Registration, names_person, secure_url};
 use serde::{Deserialize, Serialize};
 use state_operators::operators::{ProviderClaims, Role};
 
@@ -50,7 +50,8 @@ pub struct OidcConfig {
     pub groups_claim: String,
     /// The values of that claim that give each role. The highest role counts.
     pub groups: RoleMembers,
-    /// The people who have each role, by their verified e-mail address or their subject.
+    /// The people who have each role, by their verified e-mail address or their subject. Write
+    /// `sub:` before a subject that has an `@`.
     pub users: RoleMembers,
 }
 
@@ -88,10 +89,7 @@ impl OidcConfig {
         let by_group = self.groups.highest(|group| {
             claims.groups_claim == self.groups_claim && claims.groups.iter().any(|own| own == group)
         });
-        let by_name = self.users.highest(|user| {
-            user == subject
-                || claims.email.as_ref().is_some_and(|email| email.eq_ignore_ascii_case(user))
-        });
+        let by_name = self.users.highest(|user| names_person(user, subject, claims.email.as_deref()));
         by_group.max(by_name)
     }
 }

@@ -29,6 +29,19 @@ pub struct Expected<'a> {
     pub now_s: u64,
 }
 
+/// Whether an entry of a list of users names somebody with this subject and verified address.
+///
+/// At some providers people choose their subject, so an entry is either an address or a subject. It
+/// is an address if it has an `@` and does not begin with `sub:`.
+#[must_use]
+pub fn names_person(entry: &str, subject: &str, email: Option<&str>) -> bool {
+    match entry.strip_prefix("sub:") {
+        Some(listed) => listed == subject,
+        None if entry.contains('@') => email.is_some_and(|own| own.eq_ignore_ascii_case(entry)),
+        None => entry == subject,
+    }
+}
+
 /// Somebody whom the provider has vouched for.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Identity<'a> {

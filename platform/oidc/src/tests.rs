@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use crate::{
     Claims, Expected, Identity, Purpose, Ticket,
     claims::{add_user_info, check_claims, in_standard_form},
+    names_person,
     provider::form_encoded,
     secure_url, verify_id_token,
 };
@@ -112,4 +113,17 @@ fn a_ticket_is_for_one_purpose() {
     let (ticket, secret) = Ticket::issue(Purpose::Account, page).unwrap();
     let is_taken = |purpose| Ticket::presented(purpose, &secret, page, &ticket.state).is_ok();
     assert!(is_taken(Purpose::Account) && !is_taken(Purpose::Operator));
+}
+
+#[test]
+fn a_listed_address_is_no_subject_and_a_listed_subject_is_no_address() {
+    let ada = "ada@example.org";
+    assert!(names_person(ada, "7", Some("Ada@example.org")));
+    assert!(!names_person(ada, ada, None));
+
+    assert!(names_person("7", "7", None));
+    assert!(!names_person("7", "8", Some("7")));
+
+    assert!(names_person("sub:ada@example.org", ada, None));
+    assert!(!names_person("sub:ada@example.org", "7", Some(ada)));
 }

@@ -2,7 +2,7 @@
 
 use std::{fmt, time::Duration};
 
-use platform_oidc::{Identity, Registration, secure_url};
+use platform_oidc::{Identity, Registration, names_person, secure_url};
 use serde::{Deserialize, Serialize};
 
 /// Thirty days: a phone whose login has ended gets no pushes until its owner logs in again.
@@ -35,7 +35,8 @@ pub struct AccountOidcConfig {
     /// The domains, such as `example.org`, whose verified e-mail addresses may log in. Subdomains
     /// do not count.
     pub domains: Vec<String>,
-    /// Further people who may log in, by their verified e-mail address or their subject.
+    /// Further people who may log in, by their verified e-mail address or their subject. Write
+    /// `sub:` before a subject that has an `@`.
     pub users: Vec<String>,
     /// Whether all whom the provider signs in may log in. At a public provider, that is anybody.
     pub everybody: bool,
@@ -129,16 +130,12 @@ impl AccountOidcConfig {
 
     /// Whether somebody may log in.
     pub(super) fn admits(&self, identity: &Identity<'_>) -> bool {
-        let is_listed = |list: &[String], own: Option<&str>| {
-            own.is_some_and(|own| list.iter().any(|listed| listed.eq_ignore_ascii_case(own)))
-        };
         let domain = identity.email.and_then(|email| Some(email.rsplit_once('@')?.1));
 
         self.everybody
             || identity.groups.iter().flatten().any(|group| self.groups.contains(group))
-            || is_listed(&self.domains, domain)
-            || is_listed(&self.users, identity.email)
-            || self.users.iter().any(|user| user == identity.subject)
+            || domain.is_some_and(|own| self.domains.iter().any(|it| it.eq_ignore_ascii_case(own)))
+            || self.users.iter().any(|user| names_person(user, identity.subject, identity.email))
     }
 }
 
