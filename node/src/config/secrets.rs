@@ -15,8 +15,8 @@ const SECRET_BYTES_MIN: usize = 32;
 const GUESSABLE_BELOW_BYTES: usize = 16;
 /// Fewer different bytes are a pattern.
 const DIFFERENT_BYTES_MIN: usize = 6;
-/// Words of examples and templates, in small letters and without what stands between them; repeated
-/// they are no better.
+/// Words of examples and templates, in small letters and without what stands between them. They
+/// add nothing to a secret's length.
 const WELL_KNOWN: [&str; 12] = [
     "0123456789abcdef",
     "apisecret",
@@ -31,8 +31,9 @@ const WELL_KNOWN: [&str; 12] = [
     "secret",
     "yoursecret",
 ];
-/// Parts of the samples that tools and tutorials for JWTs publish, written like [`WELL_KNOWN`].
-const PUBLISHED_PHRASES: [&str; 7] = [
+/// Parts of the samples that other tools and tutorials publish, written like [`WELL_KNOWN`].
+const PUBLISHED_PHRASES: [&str; 8] = [
+    "examplekey",
     "stringsecretatleast",
     "stringsecretthatisatleast",
     "supersecretjwttoken",
@@ -302,8 +303,9 @@ fn follows_sequences(secret: &str) -> bool {
 /// Why everybody knows this text, if that is so.
 fn public_text(secret: &str) -> Option<&'static str> {
     let plain = plain_letters(secret);
-    let repeats = |word: &&str| plain.replace(*word, "").is_empty();
-    let is_well_known = (!plain.is_empty() && WELL_KNOWN.iter().any(repeats))
+    let rest = WELL_KNOWN.iter().fold(plain.clone(), |rest, word| rest.replace(word, ""));
+    let own_bytes = rest.len() + secret.bytes().filter(|byte| !byte.is_ascii()).count();
+    let is_well_known = (rest != plain && own_bytes < GUESSABLE_BELOW_BYTES)
         || PUBLISHED_PHRASES.iter().any(|phrase| plain.contains(phrase));
     placeholder(secret).or_else(|| is_well_known.then_some("is in many examples"))
 }
@@ -416,6 +418,10 @@ mod tests {
             "0123456789abcdef0123456789abcdef",
             "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa",
             "your-256-bit-secret",
+            "YOUR_LIVEKIT_API_SECRET",
+            "replace-me-with-a-long-random-secret",
+            "this-is-a-very-secret-key-change-me",
+            "secretsecretsecretsecretsecret12",
             "a-string-secret-at-least-256-bits-long",
             "12345678901234567890123456789012",
             "abcdefghijklmnopqrstuvwxyzABCDEF",
@@ -425,6 +431,7 @@ mod tests {
         }
         for secret in [
             "a secret of at least 32 letters, please",
+            "api-secret-9f1c2d6a7b3e4f50817263544a5b6c7d",
             "над рекой летит зелёный чайник 1234",
             "9f1c2d6a7b3e4f50817263544a5b6c7d8e9fa0b1c2d3e4f5061728394a5b6c7d",
         ] {

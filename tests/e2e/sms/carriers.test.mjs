@@ -25,7 +25,7 @@ import { until } from "../../harness/wait.mjs";
 const TEXTS = process.env.THOROUGH ? 3_334 : 32;
 const LONG_TEXTS = ["udh", "sar", "payload"];
 const RATE = 40;
-const TOKEN = "a-secret-for-callbacks";
+const TOKEN = "a-token-for-the-callbacks";
 
 const folder = mkdtempSync(join(tmpdir(), "stoa-carriers-"));
 const peers = {};
