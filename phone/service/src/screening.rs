@@ -120,7 +120,7 @@ impl Phone {
         }
         if is_open(&trunk) && !self.config.open_trunks {
             let cause = format!(
-                "{id} has neither allowed_addresses nor a password, and sip.open_trunks is off"
+                "{id} has neither allowed_addresses nor a good password, and sip.open_trunks is off"
             );
             return Err(Refusal::new(403, "open_trunk", cause));
         }
@@ -368,10 +368,14 @@ fn explain_rules(entries: &[SipEntry], trunk: &str, call: &IncomingCall) -> Stri
     format!("{trunk} takes the call, but no dispatch rule does{detail}")
 }
 
-/// Whether a trunk takes the calls of anybody who reaches the port.
+/// Scanners try all shorter passwords.
+const PASSWORD_BYTES_MIN: usize = 8;
+
+/// Whether a trunk takes the calls of anybody who reaches the port and can guess.
 pub(crate) fn is_open(trunk: &pb::SipInboundTrunkInfo) -> bool {
     let mut networks = trunk.allowed_addresses.iter().filter_map(|written| Network::parse(written));
-    trunk.auth_password.is_empty()
+    let password = &trunk.auth_password;
+    (password.len() < PASSWORD_BYTES_MIN || *password == trunk.auth_username)
         && (trunk.allowed_addresses.is_empty() || networks.any(|it| it.is_everything()))
 }
 

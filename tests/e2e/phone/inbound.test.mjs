@@ -145,10 +145,12 @@ scenario("calls of no trunk write nothing, and the list says what they lack", {}
   // Its worker runs before any call.
   await until("the worker", () => spawnSync("pgrep", ["-P", `${node.pid}`, "-f", "mixer phone"]).status === 0);
   const elsewhere = await numberOfRoom(node, room, { trunk: { allowedAddresses: ["203.0.113.0/24"] } });
-  const guarded = await numberOfRoom(node, room, { trunk: { authUsername: "desk", authPassword: "right" } });
+  const guarded = await numberOfRoom(node, room, { trunk: { authUsername: "desk", authPassword: "the right one" } });
   const ruleless = newNumber();
   await sipOf(node).createSipInboundTrunk("no rule", [ruleless], { allowedAddresses: ["127.0.0.1"] });
-  await assert.rejects(sipOf(node).createSipInboundTrunk("open", [newNumber()]), /sip\.open_trunks/);
+  for (const login of [{}, { authUsername: "desk", authPassword: "1000" }, { authUsername: "reception", authPassword: "reception" }]) {
+    await assert.rejects(sipOf(node).createSipInboundTrunk("open", [newNumber()], login), /sip\.open_trunks/);
+  }
   const carrier = later(await Carrier.listen());
   const phone = later(await Softphone.start({ user: ADA, account: ["auth_user=desk", "auth_pass=wrong"] }));
   phone.do("dial", `sip:${guarded}@127.0.0.1:${sipPort(node)}`);
@@ -245,14 +247,14 @@ scenario(
 
 scenario("a challenge may be answered under a new Call-ID, but only once", shared, async ({ room, later }) => {
   const { node } = shared;
-  const number = await numberOfRoom(node, room, { trunk: { authUsername: "desk", authPassword: "right" } });
+  const number = await numberOfRoom(node, room, { trunk: { authUsername: "desk", authPassword: "the right one" } });
   const carrier = later(await Carrier.listen());
   const challenge = await (await carrier.call(node, ADA, number)).response();
   const nonce = /nonce="(.*?)"/.exec(challenge.headers["Proxy-Authenticate"])[1];
 
   const md5 = (...parts) => createHash("md5").update(parts.join(":")).digest("hex");
   const uri = `sip:${number}@127.0.0.1`;
-  const proof = md5(md5("desk", "stoa", "right"), nonce, md5("INVITE", uri));
+  const proof = md5(md5("desk", "stoa", "the right one"), nonce, md5("INVITE", uri));
   const digest = `Digest username="desk", realm="stoa", nonce="${nonce}", uri="${uri}", response="${proof}"`;
   const answer = () => carrier.call(node, ADA, number, { "Proxy-Authorization": digest });
   await answer();
