@@ -15,7 +15,11 @@ const shared = stage({ node: { config: BASE }, chromium: true });
 function listen() {
   window.captions = {};
   const note = (segment, text, speaker) => (window.captions[segment] ??= []).push(`${speaker}: ${text}`);
-  window.room.on(window.sdk.RoomEvent.TranscriptionReceived, (segments, who) => segments.forEach(({ id, text }) => note(id, text, who.identity)));
+  // Only older SDKs make an event of a `Transcription` packet.
+  window.room.engine.on("dataPacketReceived", ({ value: { case: kind, value } }) => {
+    if (kind !== "transcription") return;
+    for (const { id, text } of value.segments) note(id, text, value.transcribedParticipantIdentity);
+  });
   window.room.registerTextStreamHandler("lk.transcription", async (reader, who) =>
     note(reader.info.attributes["lk.segment_id"], await reader.readAll(), who.identity));
 }

@@ -58,11 +58,12 @@ scenario("a URL signed with Tencent's formula publishes, and one with another ke
   await video;
 
   await assert.rejects(shell(publish.replace("primary-push-key", "primary-play-key"), node, { cwd: scratch }));
-  await shell(publish, node, { cwd: scratch });
 
   const txTime = (Math.floor(Date.now() / 1000) + 3600).toString(16).toUpperCase();
   const txSecret = createHash("md5").update(`our-own-primary-play-keyshow${txTime}`).digest("hex");
   const playlist = `${node.http}/live/show.m3u8?txSecret=${txSecret}&txTime=${txTime}`;
+  const watching = until("the playlist", async () => (await fetch(playlist)).ok);
+  await Promise.all([shell(publish, node, { cwd: scratch }), watching]);
   assert.equal((await ffprobe(playlist)).video.height, 90);
 });
 

@@ -91,9 +91,10 @@ scenario("a film is pulled, processed, played, changed, found and deleted", shar
   await library().ask("PUT", `/v1/assets/${FileId}/review`, { verdict: "block" });
   assert.equal((await basicInfo(FileId)).Status, "Forbidden");
   await vod.call("DeleteMedia", { FileId });
-  assert.equal((await pulled(request)).FileId, FileId);
-  await until("the procedure to run for the id that has come back", async () => {
-    const { files } = await library().ask("GET", `/v1/assets/${FileId}/files`);
+  const again = await pulled(request);
+  assert.notEqual(again.FileId, FileId);
+  await until("the procedure to run for the new asset", async () => {
+    const { files } = await library().ask("GET", `/v1/assets/${again.FileId}/files`);
     return files.some(({ role }) => role === "transcode");
   });
 });

@@ -97,6 +97,10 @@ scenario("private targets need egress.private_networks, and stream keys are stor
   await reload(node, settings("", NEXT));
   const shown = async () => (await ask(node, backEnd(NEXT), "GET", ingress)).body.ingresses?.[0];
   assert.equal((await until("the next key to be in force", shown)).streamKey, streamKey);
+
+  // An ingress is paused while the API key that made it is out of the files.
+  await reload(node, settings(`keys.${KEY} = "${SECRET}"`, NEXT));
+  await until("the first key to be back", async () => (await ask(node, backEnd(), "GET", ingress)).status === 200);
   later(push(rtmp(node, streamKey), { size: "160x90" }));
   await until("the encoder to be admitted with its old key", async () => (await shown()).state === "live");
 });
