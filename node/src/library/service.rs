@@ -186,7 +186,7 @@ impl MediaService {
         let mirror = mirror_routes(settings, &context, &vod, &sources);
         let compat = Compat::start(&context, &sources, &tasks, &live_tasks, &pages, vod, css);
         Ok(Self {
-            reruns: Reruns::start(&context, live.registry(), &library),
+            reruns: Reruns::start(&context, live.registry(), hls, &library),
             context,
             sources,
             library,

@@ -154,14 +154,21 @@ scenario("a rerun leaves a deleted asset within seconds, however much it has rea
   const rerun = `/v1/streams/${room}/rerun`;
   const upload = async (file) => (await library().upload(await file)).id;
   const sparse = film("sparse.mp4", { seconds: 60, video: "testsrc2=s=160x90:r=5", audio: null });
-  const [slides, green] = await Promise.all([sparse, videoOf("green", 10)].map(upload));
+  const [slides, green] = await Promise.all([sparse, videoOf("green", 30)].map(upload));
   const onAir = async () => (await library().ask("GET", rerun)).status.asset;
   await library().ask("PUT", rerun, { assets: [slides, green] });
   await until("the first asset", async () => (await onAir()) === slides);
+  const hls = (name) => fetch(`${shared.node.http}/live/${room}/${name}`);
+  const listed = async () => (await (await hls("index.m3u8")).text()).match(/^[^#\n]+\.m4s/gm) ?? [];
+  await until("a segment of the first asset", async () => (await listed()).length > 0);
+  const aired = await listed();
 
   await library().ask("DELETE", `/v1/assets/${slides}`);
-  await until("the next asset", async () => (await onAir()) === green, 6000);
+  await until("the next asset", async () => (await onAir()) === green);
   assert.match((await library().ask("GET", rerun)).status.fault, new RegExp(`skipped ${slides}`));
+  const hasMovedOn = (names) => names.length > 0 && !names.some((name) => aired.includes(name));
+  await until("a playlist without the deleted asset", async () => hasMovedOn(await listed()));
+  for (const name of aired) assert.equal((await hls(name)).status, 404, name);
   await library().ask("DELETE", rerun);
 });
 

@@ -37,7 +37,7 @@
 //! {session}-700.0.m4s  its first part
 //! ```
 
-use std::{collections::VecDeque, sync::Arc, time::Duration};
+use std::{collections::VecDeque, ops::Range, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use proto::media::MediaKind;
@@ -205,6 +205,21 @@ impl Segmenter {
         self.drain_interleaver(wall_ms);
         self.close_segment(None);
         self.ended = true;
+    }
+
+    /// Drops the whole segments before a number. Until the stream has ended, the newest one stays,
+    /// so that players always get a playlist.
+    pub fn withdraw(&mut self, before: u64) {
+        while self.segments.len() > usize::from(!self.ended) && self.numbers().start < before {
+            self.drop_oldest();
+        }
+    }
+
+    /// The numbers of the segments that are kept, with the open one.
+    #[must_use]
+    pub fn numbers(&self) -> Range<u64> {
+        let oldest = self.segments.front().or(self.open.as_ref());
+        oldest.map_or(self.next_number, |oldest| oldest.number)..self.next_number
     }
 
     /// The newest segment and part, for which blocking playlist requests wait.
@@ -535,12 +550,16 @@ impl Segmenter {
 
         // The byte limit overrides both times: it takes listed segments too, all but the newest.
         while self.segments.len() > 1 && self.bytes() > self.settings.bytes_max {
-            let had_break = self.segments.pop_front().is_some_and(|oldest| oldest.discontinuity);
-            match self.retired.checked_sub(1) {
-                // A retired segment's discontinuity was counted when it left the playlist.
-                Some(retired) => self.retired = retired,
-                None => self.discontinuity_sequence += u64::from(had_break),
-            }
+            self.drop_oldest();
+        }
+    }
+
+    fn drop_oldest(&mut self) {
+        let had_break = self.segments.pop_front().is_some_and(|oldest| oldest.discontinuity);
+        match self.retired.checked_sub(1) {
+            // A retired segment's discontinuity was counted when it left the playlist.
+            Some(retired) => self.retired = retired,
+            None => self.discontinuity_sequence += u64::from(had_break),
         }
     }
 }

@@ -16,6 +16,7 @@ mod stream_segmenter;
 use std::{
     collections::HashMap,
     fmt,
+    ops::Range,
     sync::{Arc, OnceLock, Weak, atomic::AtomicUsize},
     time::Duration,
 };
@@ -138,6 +139,22 @@ impl Hls {
     #[must_use]
     pub fn streams(&self) -> usize {
         self.streams_locked().len()
+    }
+
+    /// The numbers of the segments that a stream has on this node, with the open one.
+    #[must_use]
+    pub fn segment_numbers(&self, stream: &str) -> Option<Range<u64>> {
+        let making = self.streams_locked().get(stream).cloned()?;
+        Some(making.numbers())
+    }
+
+    /// Drops the segments before a number, of a stream and its renditions. While the stream runs,
+    /// its newest whole segment stays, so call this until [`Self::segment_numbers`] has none left.
+    pub fn withdraw(&self, stream: &str, before: u64) {
+        let making = self.streams_locked().get(stream).cloned();
+        if let Some(making) = making {
+            making.withdraw(before);
+        }
     }
 
     /// Answers a `GET` for a playlist or a file of a live stream, as the routes of

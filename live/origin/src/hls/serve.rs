@@ -137,6 +137,7 @@ pub(crate) async fn rendition_file(
     if making.tenure != source.tenure {
         return Err(Error::not_found());
     }
+    making.withdraw(source.withdrawn_before());
     if name != "index.m3u8" {
         let found = media_file(hls, &making, name).await;
         return found.inspect(|file| count_bytes(hls, stream, asked, file));

@@ -2,6 +2,7 @@
 
 use std::{
     hash::{BuildHasher as _, RandomState},
+    ops::Range,
     sync::atomic::{AtomicBool, AtomicU64, Ordering},
     time::Duration,
 };
@@ -32,6 +33,8 @@ pub(super) struct StreamSegmenter {
     /// Time of the latest media, likewise.
     fed_us: AtomicU64,
     was_requested: AtomicBool,
+    /// Segments before this number are withdrawn. Renditions have the same numbers.
+    withdrawn_before: AtomicU64,
     /// The latest that was asked for.
     playlist: Mutex<Option<SharedPlaylist>>,
     /// Its frequently requested files.
@@ -51,6 +54,7 @@ impl StreamSegmenter {
             asked_us: AtomicU64::new(0),
             fed_us: AtomicU64::new(0),
             was_requested: AtomicBool::new(false),
+            withdrawn_before: AtomicU64::new(0),
             playlist: Mutex::default(),
             hot_segments: HotSegments::default(),
             tenure,
@@ -149,6 +153,23 @@ impl StreamSegmenter {
         let edge = segmenter.edge();
         drop(segmenter);
         self.edge.send_replace(edge);
+    }
+
+    pub(super) fn numbers(&self) -> Range<u64> {
+        self.segmenter.read().numbers()
+    }
+
+    pub(super) fn withdrawn_before(&self) -> u64 {
+        self.withdrawn_before.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn withdraw(&self, before: u64) {
+        self.withdrawn_before.fetch_max(before, Ordering::Relaxed);
+        if self.numbers().start < before {
+            self.segmenter.write().withdraw(before);
+            // The live edge has not moved, so nothing else would renew it.
+            *self.playlist.lock() = None;
+        }
     }
 
     pub(super) fn file(&self, name: &str) -> File {

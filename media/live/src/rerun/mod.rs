@@ -6,8 +6,10 @@
 //! saves when each file began, and a node that takes it over goes on where the clock has got to.
 //!
 //! Codemap: `model` requests and answers; `rest`; `service` sets, reads and deletes reruns; `job`
-//! what the log holds; `reader` reads the assets ahead; `player` publishes them in real time.
+//! what the log holds; `reader` reads the assets ahead; `player` publishes them in real time;
+//! `aired` takes withdrawn assets out of HLS.
 
+mod aired;
 mod job;
 mod model;
 mod player;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use live_core::url_signing::is_name;
-use live_origin::StreamRegistry;
+use live_origin::{Hls, StreamRegistry};
 use media_api::{Endpoints, Error, MediaContext};
 use media_library::Library;
 use platform_http::Provenance;
@@ -13,8 +13,10 @@ use proto::{
     level::Rule,
 };
 use state_machine::jobs::{self, Job, JobId, JobKind as _, JobPolicy, Jobs};
+use tokio_util::task::AbortOnDropHandle;
 
 use super::{
+    aired::withdraw_segments,
     job::{RerunJob, RerunSpec},
     model::Rerun,
     player::RerunPlayer,
@@ -33,15 +35,23 @@ pub struct Reruns {
     pub(super) context: MediaContext,
     library: Library,
     runner: Runner,
+    withdrawing: Arc<AbortOnDropHandle<()>>,
 }
 
 impl Reruns {
     /// Starts it, and with it the reruns whose time has come.
     #[must_use]
-    pub fn start(context: &MediaContext, registry: StreamRegistry, library: &Library) -> Self {
+    pub fn start(
+        context: &MediaContext,
+        registry: StreamRegistry,
+        hls: &Hls,
+        library: &Library,
+    ) -> Self {
         let player = RerunPlayer::new(&context.log, registry, library.clone());
         let runner = Runner::start(&context.log, Arc::new(player));
-        Self { context: context.clone(), library: library.clone(), runner }
+        let withdrawing = withdraw_segments(context.log.clone(), library.clone(), hls.clone());
+        let withdrawing = Arc::new(AbortOnDropHandle::new(spawn::task(withdrawing)));
+        Self { context: context.clone(), library: library.clone(), runner, withdrawing }
     }
 
     /// Its REST API.
@@ -52,6 +62,7 @@ impl Reruns {
 
     /// Gives its reruns to other nodes.
     pub async fn stop(&self) {
+        self.withdrawing.abort();
         self.runner.stop().await;
     }
 

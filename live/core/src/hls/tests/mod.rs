@@ -54,6 +54,30 @@ fn a_viewer_gets_segments_of_two_seconds_in_parts_of_a_third() {
 }
 
 #[test]
+fn withdrawn_segments_are_neither_listed_nor_served() {
+    let mut segmenter = Segmenter::new(Settings::default(), WALL_MS);
+    play(&mut segmenter, &mut Watcher::default(), stream(7, 30, 60));
+    let (first, end) = (segmenter.numbers().start, segmenter.numbers().end);
+    let assert_kept_from = |segmenter: &Segmenter, from: u64| {
+        let playlist = segmenter.playlist("").unwrap_or_default();
+        for number in first..end {
+            let part = format!("{WALL_MS:x}-{number}.0.m4s");
+            assert_eq!(playlist.contains(&part), number >= from, "{part} in {playlist}");
+            assert_eq!(segmenter.file(&part) != File::Gone, number >= from, "{part}");
+        }
+    };
+
+    segmenter.withdraw(first + 1);
+    assert_kept_from(&segmenter, first + 1);
+    // The newest whole segment and the open one stay while the stream runs.
+    segmenter.withdraw(end);
+    assert_kept_from(&segmenter, end - 2);
+    segmenter.end(WALL_MS);
+    segmenter.withdraw(end);
+    assert_kept_from(&segmenter, end);
+}
+
+#[test]
 fn the_resolution_of_a_rotated_source_is_that_of_its_upright_picture() {
     let turned = Orientation::from_degrees(90).unwrap();
     let mut segmenter = Segmenter::new(Settings::default(), WALL_MS);
