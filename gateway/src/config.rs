@@ -43,8 +43,8 @@ pub struct Config {
     pub resume_after_max: Duration,
     /// Clients whose `User-Agent` contains one of these use two peer connections.
     pub dual_pc_agents: Vec<String>,
-    /// The client's address is taken from the last entry of `X-Forwarded-For`, if the request comes
-    /// from this machine or from one of [`Self::trusted_proxies`].
+    /// The client's address is taken from the last entry of `X-Forwarded-For`, if the request
+    /// comes from this machine or from one of [`Self::trusted_proxies`].
     pub behind_proxy: bool,
     /// The proxies on other machines.
     pub trusted_proxies: Vec<Network>,

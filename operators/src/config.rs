@@ -89,7 +89,8 @@ impl OidcConfig {
         let by_group = self.groups.highest(|group| {
             claims.groups_claim == self.groups_claim && claims.groups.iter().any(|own| own == group)
         });
-        let by_name = self.users.highest(|user| names_person(user, subject, claims.email.as_deref()));
+        let by_name =
+            self.users.highest(|user| names_person(user, subject, claims.email.as_deref()));
         by_group.max(by_name)
     }
 }

@@ -178,8 +178,9 @@ pub(crate) struct Status {
     /// Whether the cluster is the trial of a restore, and so reaches nobody outside.
     #[serde(default)]
     pub(crate) trial: bool,
-    /// Whether this is a single node whose data was copied or moved, or of which another copy runs.
-    /// It deletes nothing in buckets, and continues no location of backups, until a take-over.
+    /// Whether this is a single node whose data was copied or moved, or of which another copy
+    /// runs. It deletes nothing in buckets, and continues no location of backups, until a
+    /// take-over.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) may_be_clone: bool,
 }

@@ -148,7 +148,11 @@ scenario("calls of no trunk write nothing, and the list says what they lack", {}
   const guarded = await numberOfRoom(node, room, { trunk: { authUsername: "desk", authPassword: "the right one" } });
   const ruleless = newNumber();
   await sipOf(node).createSipInboundTrunk("no rule", [ruleless], { allowedAddresses: ["127.0.0.1"] });
-  for (const login of [{}, { authUsername: "desk", authPassword: "1000" }, { authUsername: "reception", authPassword: "reception" }]) {
+  for (const login of [
+    {},
+    { authUsername: "desk", authPassword: "1000" },
+    { authUsername: "reception", authPassword: "reception" },
+  ]) {
     await assert.rejects(sipOf(node).createSipInboundTrunk("open", [newNumber()], login), /sip\.open_trunks/);
   }
   const carrier = later(await Carrier.listen());

@@ -1,7 +1,6 @@
 //! openraft type configuration and the encoding of command batches.
 
-use std::convert::Infallible;
-use std::fmt;
+use std::{convert::Infallible, fmt};
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use openraft::{EntryPayload, vote::leader_id_adv};

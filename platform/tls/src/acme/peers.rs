@@ -7,7 +7,7 @@ use futures_util::{StreamExt as _, stream::FuturesUnordered};
 use mesh::{Channel, Mesh, NodeStream};
 use platform_log::LogClient;
 use proto::id::NodeId;
-use rcgen::{PKCS_ECDSA_P256_SHA256, KeyPair};
+use rcgen::{KeyPair, PKCS_ECDSA_P256_SHA256};
 use serde::{Deserialize, Serialize};
 use state_cluster::certificates::KeyId;
 use state_machine::jobs::Jobs;
