@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use proto::{media::SUBSCRIPTIONS_MAX, room::command::ParticipantAction};
+use proto::{media::{Mid, SUBSCRIPTIONS_MAX}, room::command::ParticipantAction};
 use rooms_signal::livekit::data;
 
 use super::*;
@@ -72,18 +72,19 @@ async fn tracks_beyond_the_limit_are_reported_and_arrive_when_others_end() {
     for number in 0..(SUBSCRIPTIONS_MAX + BEYOND) / TRACKS_EACH {
         let permission = Permission { can_subscribe: false, ..Permission::default() };
         let mut guest = house.try_join(&format!("guest{number}"), permission).await.unwrap();
-        let identity = guest.joined.participant.identity.clone();
-        tokio::spawn(async move { while guest.events.recv().await.is_some() {} });
-        for _ in 0..TRACKS_EACH {
-            let sid = format!("TR_{:03}", publishers.len()).as_str().into();
-            let publication = Box::new(Publication::new(sid, MediaKind::Audio, Source::Unknown));
-            let identity = identity.clone();
-            publishers.push(identity.clone());
-            let action = ParticipantAction::Publish { publication };
-            let action = RoomAction::Participant { identity, sid: None, action };
-            let command = RoomCommand { room: room(), action };
-            assert!(house.log.submit::<Rooms>(&command).await.is_ok());
+        let mut sending = Vec::new();
+        for track in 0..TRACKS_EACH {
+            let cid = track.to_string();
+            let publication = Publication::new("".into(), MediaKind::Audio, Source::Unknown);
+            let intent = PublishIntent { publication, ..camera(&cid) };
+            house.say(&guest, SessionMessage::Publish(Box::new(intent))).await;
+            guest.hears(|it| matches!(it, SessionEvent::Published { .. }).then_some(())).await;
+            sending.push((Mid::new(&cid).unwrap(), cid, MediaKind::Audio));
         }
+        let offer = SessionMessage::Offer { request: 1, sdp: String::new(), sending, codecs: vec![] };
+        house.say(&guest, offer).await;
+        publishers.push(guest.joined.participant.identity.clone());
+        tokio::spawn(async move { while guest.events.recv().await.is_some() {} });
     }
 
     let mut ada = house.join("ada").await;
@@ -98,13 +99,14 @@ async fn tracks_beyond_the_limit_are_reported_and_arrive_when_others_end() {
         });
         assert!(refused.insert(track.await), "a track is reported once");
     }
-    assert_eq!(house.gauges.borrow().subscriptions, SUBSCRIPTIONS_MAX);
+    let mut gauges = house.gauges.clone();
+    let full = gauges.wait_for(|now| now.subscriptions == SUBSCRIPTIONS_MAX);
+    tokio::time::timeout(WITHIN, full).await.unwrap().unwrap();
 
     // The first publisher takes more tracks away than are waiting.
     let action = ParticipantAction::Leave { reason: LeaveReason::ClientInitiated };
     let action = RoomAction::Participant { identity: publishers[0].clone(), sid: None, action };
     drop(house.log.submit::<Rooms>(&RoomCommand { room: room(), action }));
-    let mut gauges = house.gauges.clone();
-    let all = gauges.wait_for(|now| now.subscriptions == publishers.len() - TRACKS_EACH);
+    let all = gauges.wait_for(|now| now.subscriptions == (publishers.len() - 1) * TRACKS_EACH);
     tokio::time::timeout(WITHIN, all).await.unwrap().unwrap();
 }
