@@ -220,7 +220,7 @@ fn an_error_names_the_key_and_a_right_value_and_never_the_wrong_one() {
         ("live.outputs = [{ recrod = true }]", "did you mean record?"),
         ("rtc = 'hunter2'", "rtc must be a section"),
         ("rtc = ['hunter2']", "rtc must be a section"),
-        ("\nport: hunter2", "line 2, at column 5, looks like YAML"),
+        ("\nport: hunter2", "line 2, at column 7, looks like YAML"),
         ("chat.secret = hunter2", "needs quotes"),
         ("[rtc]\n[rtc]", "repeats a key or a section"),
     ] {

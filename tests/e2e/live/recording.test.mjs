@@ -127,7 +127,10 @@ scenario("a person's tracks are recorded as they were sent, and play after the n
   later(await shared.chromium.join(node, room, "ana", { publish: ["camera", "microphone"] }));
   const spec = { layout: "single", identity: "ana", transcode: false, recording: {} };
   const { stream, playback } = await goLive(node, room, spec);
-  const live = await probe(playback.hls, 2);
+  const live = await until("both tracks in HLS", async () => {
+    const seen = await probe(playback.hls, 2);
+    return seen.streams.length === 2 && seen;
+  });
   assert.deepEqual(live.streams.map(({ codec_name }) => codec_name).sort(), ["aac", "vp8"]);
   await growing(folderOf(node), stream, 150_000);
   await node.killAndStartAgain();

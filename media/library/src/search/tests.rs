@@ -43,11 +43,11 @@ impl Node {
         self.rows.write(batch);
     }
 
-    /// Its name is its id.
+    /// Its name is its id. Only what a task makes may have the id of a deleted asset.
     fn add(&mut self, at: u64, name: &str, tags: &[&str], seconds: u64) {
         let tags = tags.iter().copied().map(Into::into).collect();
         let details = Details { name: name.into(), tags, ..Details::default() };
-        let new = NewAsset { source: "upload".into(), details, ..NewAsset::default() };
+        let new = NewAsset { source: "task".into(), details, ..NewAsset::default() };
         let ready = AssetAction::Ready { info: "{}".into(), duration_ms: seconds * 1_000 };
         self.change(at, name, vec![AssetAction::Create(Box::new(new)), ready]);
     }

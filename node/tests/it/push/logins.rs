@@ -24,6 +24,8 @@ async fn check_that_pushes_end(world: &World, end: impl FnOnce(&Node, &Client) -
 
     end(&node, &eve).ok().await;
     assert_eq!(node.backend().get("/v1/push/targets?as=eve").ok().await, json!({}));
+    // A disabled account takes no messages.
+    node.backend().patch("/v1/accounts/eve/state", json!({ "disabled": false })).ok().await;
     say(&ada, "c:ada:eve", "after").await;
     pass(MINUTE).await;
     assert_eq!(phone.all("text"), json!(["before"]));
