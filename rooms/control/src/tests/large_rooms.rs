@@ -2,7 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use proto::{media::{Mid, SUBSCRIPTIONS_MAX}, room::command::ParticipantAction};
+use proto::{
+    media::{Mid, SUBSCRIPTIONS_MAX},
+    room::command::ParticipantAction,
+};
 use rooms_signal::livekit::data;
 
 use super::*;
@@ -72,17 +75,18 @@ async fn tracks_beyond_the_limit_are_reported_and_arrive_when_others_end() {
     for number in 0..(SUBSCRIPTIONS_MAX + BEYOND) / TRACKS_EACH {
         let permission = Permission { can_subscribe: false, ..Permission::default() };
         let mut guest = house.try_join(&format!("guest{number}"), permission).await.unwrap();
-        let mut sending = Vec::new();
-        for track in 0..TRACKS_EACH {
-            let cid = track.to_string();
+        let cids = (0..TRACKS_EACH).map(|track| track.to_string());
+        let section = |cid: String| (Mid::new(&cid).unwrap(), cid, MediaKind::Audio);
+        let sending = cids.clone().map(section).collect();
+        let offer =
+            SessionMessage::Offer { request: 1, sdp: String::new(), sending, codecs: vec![] };
+        house.say(&guest, offer).await;
+        for cid in cids {
             let publication = Publication::new("".into(), MediaKind::Audio, Source::Unknown);
             let intent = PublishIntent { publication, ..camera(&cid) };
             house.say(&guest, SessionMessage::Publish(Box::new(intent))).await;
             guest.hears(|it| matches!(it, SessionEvent::Published { .. }).then_some(())).await;
-            sending.push((Mid::new(&cid).unwrap(), cid, MediaKind::Audio));
         }
-        let offer = SessionMessage::Offer { request: 1, sdp: String::new(), sending, codecs: vec![] };
-        house.say(&guest, offer).await;
         publishers.push(guest.joined.participant.identity.clone());
         tokio::spawn(async move { while guest.events.recv().await.is_some() {} });
     }
