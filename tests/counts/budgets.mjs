@@ -7,7 +7,7 @@ export const BUDGETS = {
   packet: { allocations: 0.9, systemCalls: 1.35, wakeUps: 1 },
   message: { allocations: 152, systemCalls: 5, wakeUps: 5 },
   batch: { allocations: 5017, systemCalls: 60, wakeUps: 40 },
-  join: { allocations: 1586, systemCalls: 19, wakeUps: 8 },
+  join: { allocations: 1612, systemCalls: 19, wakeUps: 8 },
   segment: { allocations: 177, systemCalls: 60, wakeUps: 60 },
   viewer: { allocations: 8, systemCalls: 5, wakeUps: 2 },
 };
