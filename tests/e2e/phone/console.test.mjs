@@ -109,7 +109,12 @@ scenario("an operator makes, tries and deletes trunks", shared, async ({ room, l
 scenario("an edit in the console keeps what its form does not show", shared, async ({ later }) => {
   const { node, chromium } = shared;
   const sip = sipOf(node);
-  const hidden = { metadata: "kept", authUsername: "stoa", authPassword: "old", headersToAttributes: { "X-A": "a" } };
+  const hidden = {
+    metadata: "kept",
+    authUsername: "stoa",
+    authPassword: "the old one",
+    headersToAttributes: { "X-A": "a" },
+  };
   const outbound = await sip.createSipOutboundTrunk("Out", "127.0.0.1:29001", ["+15550188"], {
     ...hidden,
     transport: 0,
@@ -135,7 +140,7 @@ scenario("an edit in the console keeps what its form does not show", shared, asy
   const encrypted = { media: { encryption }, mediaEncryption: encryption };
   const headers = { "X-User": "stoa", "X-Uri": "<sip:1@example.com>" };
   const changed = { ...outboundBefore, ...carrier, ...encrypted, headers };
-  assert.deepEqual(await storedTrunk(node, "Outbound", outbound), { ...changed, authPassword: "old" });
+  assert.deepEqual(await storedTrunk(node, "Outbound", outbound), { ...changed, authPassword: "the old one" });
   await edit(page, rowOf(outbound), { password: "new" });
   await save(page);
   assert.deepEqual(await storedTrunk(node, "Outbound", outbound), { ...changed, authPassword: "new" });
