@@ -25,7 +25,7 @@ pub(crate) async fn run(cluster: ClusterHandle, log: LogClient, has_offline_auth
             tokio::time::sleep(RETRY_AFTER).await;
             continue;
         };
-        // While no node has the CA's key, the operator stays free to issue a certificate anew.
+        // While no node has the CA's key, the operator may still issue a new certificate.
         let is_needed = !has_offline_authority || !keys.is_empty();
         quic.pin_keys(keys);
 

@@ -77,7 +77,7 @@ pub(crate) struct Machine {
 }
 
 impl Machine {
-    /// Compares the machine with the note in `data`. A missing or damaged note is written anew.
+    /// Compares the machine with the note in `data`. A missing or damaged note is written again.
     pub(crate) fn inspect(data: &Path) -> Self {
         let file = data.join(FILE);
         let fingerprint = Fingerprint::of(data, Path::new("/"));

@@ -158,7 +158,7 @@ impl NodeCondition {
         state.lineage = lineage;
     }
 
-    /// Has the node stand aside for good, with the last copy of entries up to `committed`.
+    /// Takes the node out of service for good, with the last copy of entries up to `committed`.
     pub(crate) fn on_lost_by_cluster(&self, committed: u64) {
         let fault = DataFault::LostByCluster { committed };
         let before = self.state.lock().lost_by_cluster.replace(fault.clone());
@@ -172,14 +172,14 @@ impl NodeCondition {
         self.state.lock().lost_by_cluster.is_some()
     }
 
-    /// Has a node that has just founded its cluster stand aside for good. It blocks.
+    /// Takes a node that has just founded its cluster out of service for good. It blocks.
     pub(crate) fn on_called_as_member(&self, caller: SocketAddr) {
         let marker = self.dir.join(EMPTY_FOUNDER_FILE);
         let fault = DataFault::EmptyFounder { marker: marker.clone() };
         self.set_fence(fault, &marker, &caller.to_string());
     }
 
-    /// Has a node stand aside for good, because a restored cluster is at `address`. It blocks.
+    /// Takes the node out of service for good, since a restored cluster is at `address`. It blocks.
     pub(crate) fn on_replaced(&self, address: &str) {
         let marker = self.dir.join(REPLACED_FILE);
         self.set_fence(DataFault::Replaced { marker: marker.clone() }, &marker, address);

@@ -180,7 +180,7 @@ impl Timeline {
     }
 
     /// Gives the other track the clock of one that has just made the same jump, but later. A live
-    /// source is left alone: its tracks may count anew one by one, and arrive in sync.
+    /// source is left alone: its tracks may restart their clocks one by one, yet be in sync.
     fn rejoin(&mut self, kind: MediaKind) {
         let (track, other) = match kind {
             MediaKind::Audio => (self.audio, &mut self.video),

@@ -107,7 +107,7 @@ impl Domain for SipTrunks {
     }
 
     /// A changed entry is taken whole: its addresses and user name admit callers too, and each
-    /// change seals its password anew.
+    /// change seals its password again.
     fn repeat_withdrawals(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
         let mut changes = Vec::new();
         let mut changed = 0;
