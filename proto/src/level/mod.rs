@@ -3,8 +3,9 @@
 //! A new kind of command or row, a new field, and a changed result of `apply` are each a [`Rule`]
 //! of a level that no released program has. The cluster's level never falls.
 //!
-//! The product asks [`Level::has`] for a rule. The names of the levels between [`Level::BASE`] and
-//! [`Level::MAX`] are for tests, which set a cluster to one.
+//! A node replays old logs by their own rules, but starts no service until its cluster has reached
+//! [`Level::FLOOR`]. So only the state machine and the log ask [`Level::has`] for a rule of the
+//! floor or below. The names of the other levels are for tests, which set a state to one.
 
 mod rules;
 
@@ -39,6 +40,8 @@ impl Level {
     pub const RELEASE_0_5: Self = Self(6);
     /// The commands, rows and rules that are new in 0.6.0. The levels before it are released.
     pub const RELEASE_0_6: Self = Self(7);
+    /// The lowest level at which this program serves: that of the previous release.
+    pub const FLOOR: Self = Self::RELEASE_0_5;
     /// The highest level of this program.
     pub const MAX: Self = Self::RELEASE_0_6;
 
