@@ -40,7 +40,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports no findings. It runs 0.4.0 or older, or is stuck."
+          summary: "{{ $labels.instance }} reports no findings. It may be stuck."
           runbook: "docs/operating/monitoring.md#if-it-does-not-work"
 
       - alert: StoaNodeDown

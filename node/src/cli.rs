@@ -101,7 +101,7 @@ pub(crate) struct Backup {
 struct Keep {
     /// After a complete backup, keep this cluster's newest N complete backups, and delete those
     /// that no `--keep` flag wants.
-    #[arg(long = "keep", alias = "keep-last", value_name = "N")]
+    #[arg(long = "keep", value_name = "N")]
     last: Option<NonZeroUsize>,
     /// Keep the newest of each of N days.
     #[arg(long = "keep-daily", value_name = "N")]
@@ -346,7 +346,7 @@ impl Restore {
     pub(crate) async fn run(&self) -> anyhow::Result<()> {
         let flags = Flags { dev: self.dev, data: self.data.clone(), ..Flags::default() };
         let config = Config::for_node(self.config.as_deref(), flags)?;
-        // That key alone is how scripts for earlier releases ask for a trial.
+        // Whoever turns off the pushes to targets is testing a backup, so the rest stays in too.
         let implies_trial = !config.egress.push_to_targets && !self.trial && !self.no_trial;
         if implies_trial {
             say(

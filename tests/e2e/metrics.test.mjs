@@ -1,4 +1,4 @@
-// Metrics, judged by Prometheus' own linter and held against the manual and the released names.
+// Metrics, judged by Prometheus' own linter and held against the manual.
 
 import { strict as assert } from "node:assert";
 import { spawnSync } from "node:child_process";
@@ -36,7 +36,7 @@ async function scrapeAfterRefusal(later) {
   return scrape(node);
 }
 
-scenario("promtool objects to released aliases only", shared, async () => {
+scenario("promtool objects only to LiveKit's names", shared, async () => {
   const text = await scrape(shared.node);
   assert.deepEqual(promtool(["check", "metrics"], withoutAliases(text)), { status: 0, output: "" });
   const all = promtool(["check", "metrics"], text);

@@ -119,7 +119,7 @@ pub struct JoinFlags {
     #[arg(long, value_name = "HOST:PORT", value_delimiter = ',')]
     pub join: Vec<String>,
     /// File with a token from `stoa cluster token`; or set STOA_CLUSTER__TOKEN.
-    #[arg(long, alias = "token", value_name = "FILE")]
+    #[arg(long, value_name = "FILE")]
     pub token_file: Option<PathBuf>,
 }
 

@@ -1,6 +1,4 @@
 //! Node metrics and their changes over an interval.
-//!
-//! They are read by their released names, so that older nodes can be measured beside newer ones.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -70,14 +68,14 @@ impl NodeMetrics {
 
     /// Entries of the log, and chat messages, for one sync of a disk.
     pub(crate) fn per_sync(&self, before: &Self) -> (f64, f64) {
-        let syncs = self.delta(before, "stoa_log_syncs_total").max(1.0);
-        let entries = self.delta(before, "stoa_log_entries_total");
+        let syncs = self.delta(before, "stoa_wal_fsyncs_total").max(1.0);
+        let entries = self.delta(before, "stoa_wal_entries_total");
         (entries / syncs, self.delta(before, "stoa_im_messages_total") / syncs)
     }
 
     /// CPU seconds of all nodes.
     pub(crate) fn cpu_s(&self, before: &Self) -> f64 {
-        self.delta(before, "stoa_process_cpu_microseconds_total") / 1e6
+        self.delta(before, "process_cpu_seconds_total")
     }
 
     /// The cost of a load that lasted for `window` from when `before` was asked for. A loaded node
@@ -94,7 +92,7 @@ impl NodeMetrics {
 
     /// Resident bytes of all nodes.
     pub(crate) fn resident(&self) -> f64 {
-        self.get("stoa_process_resident_bytes")
+        self.get("process_resident_memory_bytes")
     }
 }
 
@@ -106,7 +104,7 @@ mod tests {
 
     /// Three nodes, which together take 1.5 cores for 10 000 messages a second.
     fn reading(at_s: f64) -> NodeMetrics {
-        let cpu = ("stoa_process_cpu_microseconds_total".to_owned(), at_s * 1.5e6);
+        let cpu = ("process_cpu_seconds_total".to_owned(), at_s * 1.5);
         let messages = ("stoa_im_messages_total".to_owned(), at_s * 30_000.0);
         NodeMetrics { sums: [cpu, messages].into(), nodes: 3, at_s }
     }

@@ -5,8 +5,6 @@
 
 use anyhow::bail;
 
-use super::log_targets;
-
 const LEVELS: [&str; 6] = ["off", "error", "warn", "info", "debug", "trace"];
 /// What holds where nothing is said of everything.
 const USUAL: &str = "info";
@@ -61,8 +59,7 @@ pub(super) fn parse(text: &str) -> anyhow::Result<Filter> {
     let strange = parts()
         .find(|part| is_misread(part))
         .filter(|_| !parts().any(|part| level(part).is_some()));
-    let directives = parts().map(directive).collect::<anyhow::Result<_>>()?;
-    let mut directives = log_targets::with_current(directives);
+    let mut directives = parts().map(directive).collect::<anyhow::Result<Vec<_>>>()?;
     if strange.is_some() || directives.is_empty() {
         directives.insert(0, USUAL.to_owned());
     }
@@ -80,7 +77,7 @@ pub(super) fn parse(text: &str) -> anyhow::Result<Filter> {
 fn is_of_modules(part: &str) -> bool {
     let module = part.split("::").next().unwrap_or_default();
     let prefix = module.split('_').next().unwrap_or_default();
-    part.contains('=') || CRATE_PREFIXES.contains(&prefix) || log_targets::is_released_crate(module)
+    part.contains('=') || CRATE_PREFIXES.contains(&prefix)
 }
 
 fn directive(part: &str) -> anyhow::Result<String> {
@@ -137,8 +134,7 @@ mod tests {
             ("sfu_shard=debug", "sfu_shard=debug"),
             (" info, sfu_shard::driver = Warning ,", "info,sfu_shard::driver=warn"),
             ("warn,im_server", "warn,im_server"),
-            ("push", "notify_push,notify_providers,push"),
-            ("stoa::mixes::keeper", "live_service::egress::task,stoa::mixes::keeper"),
+            ("live_service::egress", "live_service::egress"),
             ("warn,tower_http", "warn,tower_http"),
             ("off,[join{room=a}]=trace", "off,[join{room=a}]=trace"),
         ] {

@@ -106,7 +106,7 @@ impl Layers {
     }
 
     fn default_of(&self, written: &[String], variable: Option<&str>) -> anyhow::Result<&Value> {
-        let path = aliases::current(written);
+        let path = aliases::full_name(written);
         let mut default = &self.defaults;
         for (depth, name) in path.iter().enumerate() {
             let Some(within) = default.get(name).or_else(|| default.get(ANY_NAME)) else {
@@ -136,7 +136,7 @@ impl Layers {
             given => given,
         };
 
-        let path = aliases::current(written);
+        let path = aliases::full_name(written);
         // The operator's own names say nothing about their values.
         let is_own_name = path.first().is_some_and(|table| table == "key_grants");
         let name = path.last().filter(|_| !is_own_name);

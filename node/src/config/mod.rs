@@ -21,7 +21,6 @@ mod key_lines;
 mod layers;
 mod listeners;
 pub(crate) mod livekit;
-mod log_targets;
 mod named_files;
 mod nesting;
 mod open_access;

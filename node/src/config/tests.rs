@@ -127,7 +127,7 @@ fn a_level_that_is_none_is_told_to_the_operator_and_the_node_starts() {
 fn with_variables(variables: &[(&str, &str)]) -> anyhow::Result<Config> {
     let variables = variables.iter().filter_map(|(name, text)| Variable::new(name, text));
     let mut layers = Layers::new()?;
-    layers.add_file(files::parse("rtc.gone_after_s = 50\nlive.store.region = 'eu'")?)?;
+    layers.add_file(files::parse("rtc.participant_timeout_s = 50\nlive.store.region = 'eu'")?)?;
     layers.add_variables(&variables.collect::<Vec<_>>())?;
     layers.config()
 }
@@ -342,25 +342,11 @@ fn a_key_that_goes_on_where_the_given_one_ends_is_the_nearest() {
 }
 
 #[test]
-fn a_released_key_sets_what_its_current_name_sets() {
-    let released = "[rtc]\nsilent_after_s = 2\ngone_after_s = 3\n[live]\npull_inside = true\n\
-        mixer = 'a'\nmixes_per_key = 4\nminutes_per_key = 5\nimages = 'b'\n\
-        [operators]\ntrail_days = 6";
-    let current = "[rtc]\ntrack_timeout_s = 2\nparticipant_timeout_s = 3\n\
-        [live]\npull_private_networks = true\n\
-        [egress]\nworker = 'a'\nactive_per_key = 4\nminutes_per_key = 5\nimages = 'b'\n\
-        [operators]\naudit_log_days = 6";
-    let [released, current] = [released, current].map(|text| load(text).unwrap());
-    assert_eq!(released.changes(&current).unwrap(), [""; 0]);
-    assert_eq!((released.rtc.track_timeout_s, released.egress.active_per_key), (2, 4));
-}
-
-#[test]
 fn both_names_of_a_key_must_agree() {
-    let both = |value| load(&format!("live.mixes_per_key = 4\negress.active_per_key = {value}"));
-    assert_eq!(both(4).unwrap().egress.active_per_key, 4);
-    let error = format!("{:#}", both(5).unwrap_err());
-    assert!(error.contains("live.mixes_per_key and egress.active_per_key"), "{error}");
+    let both = |address| load(&format!("public_ip = '192.0.2.1'\nrtc.node_ips = ['{address}']"));
+    assert_eq!(both("192.0.2.1").unwrap().rtc.node_ips, [IpAddr::from([192, 0, 2, 1])]);
+    let error = format!("{:#}", both("192.0.2.2").unwrap_err());
+    assert!(error.contains("public_ip and rtc.node_ips"), "{error}");
 }
 
 #[test]

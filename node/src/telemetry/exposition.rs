@@ -1,5 +1,5 @@
 //! Prometheus' text exposition format: the samples of one scrape, written in the order of
-//! [`Metric::all`] and followed by their released aliases.
+//! [`Metric::all`] and followed by LiveKit's names for some of them.
 
 use std::{
     collections::BTreeMap,
@@ -109,13 +109,10 @@ impl Exposition {
     }
 
     fn write_alias(&self, f: &mut Formatter<'_>, alias: &Alias) -> fmt::Result {
-        let Alias { name, kind, of, scale, label_values } = alias;
+        let Alias { name, kind, of } = alias;
         writeln!(f, "# HELP {name} Alias of {of}.\n# TYPE {name} {}", kind.name())?;
         for Sample { labels, value } in self.samples(of) {
-            let labels = label_values.iter().fold(labels.clone(), |labels, (theirs, own)| {
-                labels.replace(&format!("\"{theirs}\""), &format!("\"{own}\""))
-            });
-            writeln!(f, "{name}{labels} {}", (value * scale).round())?;
+            writeln!(f, "{name}{labels} {value}")?;
         }
         Ok(())
     }
@@ -160,21 +157,25 @@ mod tests {
     }
 
     #[test]
-    fn a_released_name_keeps_its_unit_type_and_label_values() {
+    fn a_name_of_livekit_repeats_the_samples_of_its_metric() {
         let mut scrape = Exposition::default();
-        scrape.summary("stoa_rtt_seconds", &[("shard", "1")], 1_234_567, 3);
-        scrape.count("stoa_rtp_recovered_total", &[("shard", "0"), ("by", "fec")], 7);
+        scrape.count("stoa_rtcp_nacks_total", &[("shard", "1")], 7);
         check(
             &scrape,
             &[
-                r#"stoa_rtt_seconds_sum{shard="1"} 1.234567"#,
-                r#"stoa_rtt_microseconds_sum{shard="1"} 1234567"#,
-                r#"stoa_rtt_microseconds_count{shard="1"} 3"#,
-                r#"stoa_rtp_repaired_total{shard="0",by="parity"} 7"#,
-                "# TYPE stoa_raft_applied_index gauge",
-                "# TYPE stoa_log_applied counter",
+                r#"stoa_rtcp_nacks_total{shard="1"} 7"#,
+                r#"livekit_nack_total{shard="1"} 7"#,
+                "# TYPE livekit_nack_total counter",
+                "# TYPE livekit_room_total gauge",
             ],
         );
+    }
+
+    #[test]
+    fn durations_are_in_seconds() {
+        let mut scrape = Exposition::default();
+        scrape.summary("stoa_rtt_seconds", &[("shard", "1")], 1_234_567, 3);
+        check(&scrape, &[r#"stoa_rtt_seconds_sum{shard="1"} 1.234567"#]);
     }
 
     #[test]
@@ -182,7 +183,7 @@ mod tests {
         let recorded = "# TYPE stoa_hls_files_total counter\nstoa_hls_files_total 2\n\n";
         let mut scrape = Exposition::from_recorder(recorded);
         scrape.zero_missing_counters();
-        check(&scrape, &["stoa_hls_files_total 2", "stoa_mixer_deaths_total 0"]);
+        check(&scrape, &["stoa_hls_files_total 2", "stoa_egress_worker_exits_total 0"]);
         assert!(!scrape.to_string().contains("stoa_hls_files_total 0"));
     }
 

@@ -1,8 +1,8 @@
 //! The table of Prometheus metrics. `/metrics` shows these, and docs/reference/metrics.md is
 //! generated from them.
 //!
-//! Names follow Prometheus' conventions: base units, and `_total` on counters only. A released
-//! name that is replaced here stays as an alias in the node's telemetry.
+//! Names follow Prometheus' conventions: base units, and `_total` on counters only. Dashboards
+//! and alerts rely on them, so a name that the last release's manual lists stays.
 #![no_std]
 
 /// The type of a metric.

@@ -27,7 +27,7 @@ pub(crate) const TERMS: &[&str] = &[
 /// Sources that name metrics or programs without recording any.
 const NOT_RECORDING: &[&str] =
     &["chaos/", "live/mixer/", "loadgen/", "platform/metrics/", "xtask/"];
-/// Released names, which are in no table.
+/// LiveKit's names, which repeat metrics that other files record.
 const ALIASES: &str = "node/src/telemetry/aliases.rs";
 
 /// Terms that the first line of no module has.

@@ -250,11 +250,11 @@ impl Floor {
 
 /// The metrics that the generator reads, by a node's names.
 fn metrics(messages: u64, log: &Log) -> String {
-    let cpu_us = self_monitor::cpu_s("self") * 1e6;
+    let cpu_s = self_monitor::cpu_s("self");
     let syncs = log.syncs;
     format!(
-        "stoa_im_messages_total {messages}\nstoa_process_cpu_microseconds_total {cpu_us}\n\
-         stoa_log_syncs_total {syncs}\nstoa_log_entries_total {syncs}\n"
+        "stoa_im_messages_total {messages}\nprocess_cpu_seconds_total {cpu_s}\n\
+         stoa_wal_fsyncs_total {syncs}\nstoa_wal_entries_total {syncs}\n"
     )
 }
 
