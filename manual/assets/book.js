@@ -1,5 +1,5 @@
-// The search box of every page, and the way from an old anchor to its new place. The pages and their contents need no
-// script. `search.js` is the bundle of `web/src/manual`.
+// The search box of every page. The pages and their contents need no script. `search.js` is the bundle of
+// `web/src/manual`.
 
 import { entriesOf, needsOperations, search } from "./search.js";
 
@@ -121,22 +121,6 @@ function moveInResults(event) {
     event.preventDefault();
   }
 }
-
-/** Sends the visitor of an anchor that this page has lost to the new place of its subject. */
-async function followReleasedLink() {
-  const hash = location.hash;
-  const anchor = hash.slice(1);
-  if (!anchor || document.getElementById(anchor)) return;
-
-  const moved = await load("moved.json", (pairs) => new Map(pairs)).catch(() => new Map());
-  // Until 0.4.0, `/docs` led to the API reference, and links such as `/docs#createAsset` still do.
-  const isRoot = location.pathname === new URL(urlOf(".")).pathname;
-  const target = moved.get(document.body.dataset.address + hash) ?? (isRoot ? `api${hash}` : undefined);
-  if (target && hash === location.hash) location.replace(urlOf(target));
-}
-
-followReleasedLink();
-addEventListener("hashchange", followReleasedLink);
 
 form.hidden = false;
 query.addEventListener("input", startSearch);

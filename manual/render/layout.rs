@@ -21,7 +21,6 @@ impl Layout<'_> {
         // The text comes last, because its examples may have braces too.
         self.template
             .replace("{{root}}", &root_of(here))
-            .replace("{{address}}", &escaped(here))
             .replace("{{title}}", &escaped(&page.title))
             .replace("{{contents}}", &parts)
             .replace("{{neighbours}}", &self.neighbours(here))

@@ -6,7 +6,6 @@
 mod contents;
 mod layout;
 mod links;
-mod lists;
 mod page;
 
 use std::{
@@ -77,12 +76,16 @@ pub(crate) fn book() -> io::Result<BTreeMap<String, Vec<u8>>> {
         files.insert(address, read(&path)?);
     }
 
-    let synonyms = lists::synonyms(&read_text("manual/synonyms.txt")?);
+    let synonyms = synonym_groups(&read_text("manual/synonyms.txt")?);
     let search = json!({ "pages": searched_pages, "symptoms": symptoms, "synonyms": synonyms });
     files.insert("search.json".to_owned(), search.to_string().into_bytes());
-    let moved = lists::moved(&read_text("manual/moved.txt")?);
-    files.insert("moved.json".to_owned(), moved.to_string().into_bytes());
     Ok(files)
+}
+
+/// Groups of words or phrases that mean the same, from lines that part them by commas.
+fn synonym_groups(list: &str) -> Value {
+    let rows = list.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
+    rows.map(|row| row.split(',').map(str::trim).collect::<Value>()).collect()
 }
 
 /// A page as the search in `web/src/manual` reads it.

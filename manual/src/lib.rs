@@ -4,9 +4,8 @@
 //! renders and compresses nothing. It sends these bytes from the program's file, so they take
 //! memory only once they are read.
 //!
-//! Authors keep two lists. `moved.txt` leads from the anchors of released versions to their new
-//! places, and `synonyms.txt` has the words that the search takes for one another. The search
-//! itself is `web/src/manual`, which `cargo xtask pages` bundles into `bundle/`.
+//! `synonyms.txt` has the words that the search takes for one another. The search itself is
+//! `web/src/manual`, which `cargo xtask pages` bundles into `bundle/`.
 //!
 //! Only `node` uses this crate, because whatever does is compiled again after each edit of a page.
 

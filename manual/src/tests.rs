@@ -114,27 +114,6 @@ fn every_section_of_the_search_has_its_anchor_and_definitions_are_sections() {
 }
 
 #[test]
-fn an_anchor_that_has_moved_is_gone_from_its_page_and_leads_to_one_place_that_exists() {
-    let moved: Vec<Vec<String>> = serde_json::from_str(text("moved.json")).unwrap();
-    let mut sources = BTreeSet::new();
-    let mut faults = Vec::new();
-
-    for row in &moved {
-        let [source, target] = row.as_slice() else { panic!("{row:?} is not a pair of links") };
-        let (page, _) = source.split_once('#').unwrap_or((source, ""));
-        let rules = [
-            (leads_somewhere("index.html", page), "its page is gone"),
-            (!leads_somewhere("index.html", source), "it still exists"),
-            (leads_somewhere("index.html", target), "its target does not exist"),
-            (sources.insert(source), "it is listed twice"),
-        ];
-        let broken = rules.into_iter().filter(|(holds, _)| !holds);
-        faults.extend(broken.map(|(_, fault)| format!("{source}: {fault}")));
-    }
-    assert_eq!(faults, Vec::<String>::new(), "mend manual/moved.txt");
-}
-
-#[test]
 fn a_linked_file_of_the_repository_is_shown_and_a_folder_is_named() {
     assert!(text("operating/load-balancers").contains("\"../source/deploy/haproxy.cfg.html\""));
     assert!(text("source/deploy/haproxy.cfg").contains("# HAProxy"));

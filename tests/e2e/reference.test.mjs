@@ -152,7 +152,7 @@ async function bestResult(page, query) {
   return (await best.evaluate(({ href }) => href)).replace(url("/docs/"), "");
 }
 
-scenario("the manual has contents, a next page and a search, and old links still work", shared, async ({ later }) => {
+scenario("the manual has contents, a next page and a search", shared, async ({ later }) => {
   const page = await shared.chromium.open(url("/docs"));
   later({ page, identity: "manual", close: () => page.close() });
   const follow = (action) => Promise.all([page.waitForNavigation(), action()]);
@@ -199,12 +199,6 @@ scenario("the manual has contents, a next page and a search, and old links still
   assert.equal((await page.goto(url("/docs/calls/old/absent.html"))).status(), 404);
   assert.equal(await title(), "Page not found");
   assert.match(await bestResult(page, "waiting room"), /^calls\/meetings\.html#/);
-
-  await page.goto(url("/docs/operating/start#tls"));
-  await until("the moved section", () => page.url() === url("/docs/operating/proxy.html"));
-
-  const reference = await openReference(later, "/docs#createAsset");
-  assert.equal(reference.url(), url("/docs/api#createAsset"));
 });
 
 /** Questions in a newcomer's words, each with the pages that answer it. */
