@@ -160,30 +160,28 @@ test("an invalid configuration changes nothing, and its error quotes no secret",
   assert.equal(node.command(["serve"], { NOTIFY_SOCKET: join(node.data, "notify") }).status, 78);
 });
 
-for (const [outbox, env] of [["the log", {}], ["memory", { STOA_LEVEL_MAX: "0" }]]) {
-  test(`webhook receivers and their key change without loss from an outbox in ${outbox}`, async (t) => {
-    const node = await start(t, "", env);
-    const [first, second] = [node.own(await Webhooks.listen()), node.own(await Webhooks.listen())];
-    const sendTo = ({ key }, ...hooks) => node.reload(`[webhook]\napi_key = "${key}"\nurls = ${JSON.stringify(hooks.map(({ url }) => url))}`);
-    const open = (name) => new RoomServiceClient(node.http, OLD.key, OLD.secret).createRoom({ name });
-    const find = (hooks, room) => hooks.raw.find(({ body }) => JSON.parse(body).room.name === room);
-    writeKeys(node.data, [OLD, NEW]);
+test("webhook receivers and their key change without loss", async (t) => {
+  const node = await start(t);
+  const [first, second] = [node.own(await Webhooks.listen()), node.own(await Webhooks.listen())];
+  const sendTo = ({ key }, ...hooks) => node.reload(`[webhook]\napi_key = "${key}"\nurls = ${JSON.stringify(hooks.map(({ url }) => url))}`);
+  const open = (name) => new RoomServiceClient(node.http, OLD.key, OLD.secret).createRoom({ name });
+  const find = (hooks, room) => hooks.raw.find(({ body }) => JSON.parse(body).room.name === room);
+  writeKeys(node.data, [OLD, NEW]);
 
-    first.fails = () => true;
-    assert.deepEqual((await sendTo(OLD, first)).applied, ["keys", "webhook.api_key", "webhook.urls"]);
-    await open("a");
-    await until("a failed delivery", () => first.failed.length);
-    await sendTo(NEW, first, second);
-    first.fails = () => false;
-    await open("b");
-    await until("the deliveries", () => find(first, "a") && find(first, "b") && find(second, "b"));
-    await sendTo(NEW, second);
-    await open("c");
-    const { body, authorization } = await until("the last delivery", () => find(second, "c"));
-    await new WebhookReceiver(NEW.key, NEW.secret).receive(body, authorization);
-    assert.equal(find(first, "c"), undefined);
-  });
-}
+  first.fails = () => true;
+  assert.deepEqual((await sendTo(OLD, first)).applied, ["keys", "webhook.api_key", "webhook.urls"]);
+  await open("a");
+  await until("a failed delivery", () => first.failed.length);
+  await sendTo(NEW, first, second);
+  first.fails = () => false;
+  await open("b");
+  await until("the deliveries", () => find(first, "a") && find(first, "b") && find(second, "b"));
+  await sendTo(NEW, second);
+  await open("c");
+  const { body, authorization } = await until("the last delivery", () => find(second, "c"));
+  await new WebhookReceiver(NEW.key, NEW.secret).receive(body, authorization);
+  assert.equal(find(first, "c"), undefined);
+});
 
 test("limits and room settings apply to the next client, and those who are there stay", async (t) => {
   const node = await start(t);

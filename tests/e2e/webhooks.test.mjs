@@ -14,9 +14,9 @@ const shared = stage({ node: false });
 const ROOMS = ["a", "b", "c"];
 const OPERATOR = (await stoa("token", "--identity", "operator", "--grants", "nodes")).trim();
 
-async function admin(node, path, method = "GET") {
+async function admin(node, path) {
   const headers = { authorization: `Bearer ${OPERATOR}` };
-  const answer = await fetch(node.http + path, { method, headers });
+  const answer = await fetch(node.http + path, { headers });
   const text = await answer.text();
   assert.ok(answer.ok, `${path}: ${text}`);
   return text && JSON.parse(text);
@@ -24,10 +24,10 @@ async function admin(node, path, method = "GET") {
 
 /** A cluster whose nodes `served` have the URL of a receiver, and what that receiver is owed. */
 class Site {
-  static async start(served, env = {}) {
+  static async start(served) {
     const hooks = await Webhooks.listen();
     const webhook = { STOA_WEBHOOK__URLS: JSON.stringify([`${hooks.url}?key=hush`]), STOA_WEBHOOK__API_KEY: KEY };
-    const cluster = await Cluster.start(3, (id) => ({ env: { ...env, ...(served.includes(id) && webhook) } }));
+    const cluster = await Cluster.start(3, (id) => ({ env: served.includes(id) ? webhook : {} }));
     return Object.assign(new Site(), { hooks, cluster, owed: new Map() });
   }
 
@@ -125,21 +125,4 @@ scenario("a follower that dies or stops leaves its webhooks to the other node wi
   const killed = await site.endHolder("SIGKILL", "a follower");
   await killed.spawn();
   await site.endHolder("SIGTERM", "a follower");
-});
-
-scenario("what the leader owes at level 0 is durable after the raise, ahead of later events", shared, async ({ later }) => {
-  const site = later(await Site.start([1, 2, 3], { STOA_LEVEL_MAX: "0" }));
-  await Promise.all(site.cluster.all.map((node) => node.end("SIGKILL")));
-  for (const node of site.cluster.all) delete node.env.STOA_LEVEL_MAX;
-  await Promise.all(site.cluster.all.map((node) => node.spawn()));
-  await site.pileUp();
-  assert.deepEqual((await admin(site.alive[0], "/v1/jobs")).jobs, []);
-
-  const leader = site.cluster.nodes.get(await site.cluster.leader());
-  const raised = until("the raise", () => admin(leader, "/v1/level/raise", "POST").then(() => true));
-  let isHeld = false;
-  const held = raised.then(() => site.holder()).finally(() => (isHeld = true));
-  while (!isHeld) await site.useRooms([...ROOMS, "healthy"]);
-  await held;
-  await site.endHolder("SIGKILL", "the leader after the raise");
 });

@@ -91,7 +91,6 @@ impl AudioTranscoder {
             self.first += OPUS_SAMPLES as u64;
             let kind = MediaKind::Audio;
             let frame = Frame { kind, dts: at, pts: at, keyframe: true, data: data.into() };
-            // A running node of an earlier release reads the first part and skips the level.
             let message = (FromMixer::Opus(frame), level_of(samples.as_flattened()));
             worker_protocol::write(&message, out)?;
         }

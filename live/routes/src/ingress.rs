@@ -16,7 +16,6 @@ use proto::{
     error::ErrorCode,
     id::RoomName,
     ingress::{Ingress, IngressAction, IngressParticipant, Input, State as Doing},
-    level::Rule,
 };
 use rooms_signal::streams::StreamClient;
 
@@ -116,10 +115,6 @@ impl AuthorizedRequest {
             return Err(ErrorCode::StreamDenied.into());
         }
 
-        // An older node could not read it.
-        if !api.log.level().has(Rule::IngressEndsWithAccess) {
-            return Ok(input);
-        }
         Ok(Input::ViewedStream { name: viewing.stream, access: Box::new(viewing.access) })
     }
 

@@ -17,7 +17,7 @@ use platform_http::{
     rate_limit::network_of,
 };
 use platform_protojson::{ProtoJson, pb};
-use proto::{error::ErrorCode, id::StreamName, level::Rule};
+use proto::{error::ErrorCode, id::StreamName};
 use rooms_routes::SlideStore;
 use rooms_signal::streams::StreamClient;
 use state_streams::stream_details::{self, StreamDetailsCommand, StreamDetailsDomain};
@@ -88,7 +88,6 @@ async fn upload(
     let picture = without_metadata(&file)?;
 
     // Refuse it before it costs disk space and log entries.
-    api.log.require_rule(Rule::Posters)?;
     let name = stream.clone();
     api.log.read(move |rows| stream_details::check_fits(rows, name.as_str())).await??;
 

@@ -173,7 +173,6 @@ async fn put(
     let room = stream_details::room_of(&stream);
     let starts_at = (starts_at > 0).then_some(LogTime(starts_at));
     let details = StreamDetails { stream, title, description, starts_at, has_chat: chat };
-    // Only a change of the gift page needs `Rule::Gifts`.
     let command = if gift_url == present.gift_url {
         StreamDetailsCommand::Put(details.clone())
     } else {

@@ -8,7 +8,7 @@ use platform_http::{
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
 };
 use platform_protojson::{ProtoJson, pb};
-use proto::{egress::model::is_off_air, id::StreamName, level::Rule, room::command::RevokedTokens};
+use proto::{egress::model::is_off_air, id::StreamName, room::command::RevokedTokens};
 use rooms_signal::streams::Signatures;
 use state_streams::stream_details;
 
@@ -80,9 +80,7 @@ async fn make_host_link(
     let expires_at = expiry_s(&api, &request, invite_link::VALID_S_MAX)?;
     let Signatures { play, .. } = signatures(&api, &request, &stream, expires_at)?;
 
-    // Without standings nothing could revoke it, and a node that is behind would date it before the
-    // last revocation.
-    api.log.require_rule(Rule::Standings)?;
+    // A node that is behind would date it before the last revocation.
     api.log.linearizable().await?;
 
     // The token is what a hosts' invite link would give its bearer, but lasts as long as the link.

@@ -14,7 +14,6 @@ use proto::{
     egress::{Target, spec::TARGETS_MAX},
     error::{ErrorCode, NodeError},
     id::StreamName,
-    level::Rule,
 };
 use state_machine::{
     endings,
@@ -84,8 +83,6 @@ async fn set(
     }
 
     api.log.linearizable().await?;
-    // An older node would not know the job, and stream keys would be stored in clear.
-    api.log.require_rule(Rule::StreamForwarding)?;
     // The targets of a withdrawn API key cannot be kept by id, since it may have leaked.
     let is_active = |job: &Job| !api.log.state().withdrawn_keys.has_paused_job(&job.id);
     let before = job_of(&api, &stream).filter(is_active);

@@ -32,9 +32,6 @@ use tokio::time::Instant;
 
 use crate::{LiveApi, audience::AudienceState, viewer_tokens as tokens};
 
-/// The path that this module has in releases, which filters of the log name.
-const LOG_TARGET: &str = "gateway::rest::viewers";
-
 /// How long after its expiry a pass still gives its identity to the next one.
 const IDENTITY_KEPT_MS: u64 = 30 * 86_400_000;
 
@@ -103,7 +100,7 @@ pub(crate) fn sign(api: &LiveApi, key: Option<&str>, token: &Token) -> Result<St
         }
         SignError::UnknownKey | SignError::Encoding => {
             // No finding: the request fails, and its client is told.
-            tracing::error!(target: LOG_TARGET, %error, "a viewer's token cannot be signed");
+            tracing::error!(%error, "a viewer's token cannot be signed");
             Error::Internal
         }
     })

@@ -9,7 +9,7 @@
 //! `whep` WebRTC viewers and publishers; `control` disconnecting and bans; `streams` the gateway's
 //! view; `faults` webhooks for lost media; `application_limits`.
 //! Below them: `live_to_rtp`; `reporter` ordered reports to
-//! the log; `saved_jobs` jobs that a file holds without `Rule::Jobs`; `request` checks of HTTP
+//! the log; `saved_jobs` jobs to import from a file, and their limit; `request` checks of HTTP
 //! requests; `mint` randomness; `announcement` the size of lists for other nodes. `sessions`
 //! reports publishers to the log, and `viewers` counts over the cluster. `edges` lists edges, and
 //! serves WHEP on one. `inspection` the health and the viewers of one stream; `automatic_outputs`

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::time::timeout;
 
 pub(crate) const CHANNEL: Channel = Channel::StreamInspection;
-/// A node that takes longer, or is of 0.3.0, counts as unreached.
+/// A node that takes longer counts as unreached.
 pub(crate) const ANSWERS_WITHIN: Duration = Duration::from_secs(1);
 
 /// What one node asks another. Variants are append-only, and each has its own type of answer.

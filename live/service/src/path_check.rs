@@ -8,10 +8,7 @@ use std::{collections::HashSet, io, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use platform_log::LogClient;
-use proto::{
-    egress::{Egress, EgressCommand, Exports, command::EgressAction, export::Suffix},
-    level::Rule,
-};
+use proto::egress::{Egress, EgressCommand, Exports, command::EgressAction, export::Suffix};
 use state_machine::{
     egress::{Egresses, first_keys_of_series},
     path_claims::{self, PathHash},
@@ -55,10 +52,6 @@ impl PathCheck {
     ) -> io::Result<CheckedPaths> {
         let Self { log, egress, written } = self;
         let mut has_stored_image = false;
-        if !log.level().has(Rule::PathClaims) {
-            let exports = Exports::clone(&egress.spec.exports);
-            return Ok(CheckedPaths { exports, has_stored_image });
-        }
         let mut written = written.lock().await;
 
         let mut occupied = Vec::new();

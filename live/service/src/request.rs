@@ -3,9 +3,11 @@
 use std::net::IpAddr;
 
 use axum::{
-    extract::rejection::{BytesRejection, PathRejection, QueryRejection},
+    extract::{FromRequest as _, Request},
+    http::StatusCode,
     response::{IntoResponse, Response},
 };
+use bytes::Bytes;
 use live_core::url_signing::{Network, is_name};
 use platform_http::Error;
 use proto::error::{ErrorCode, NodeError};
@@ -13,16 +15,12 @@ use schemars::Schema;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-/// Why a request about pulls or recordings is refused. These routes were released with axum's own
-/// plain refusals of a path, a query and a body.
+/// Why a request about recorded files is refused. An error of a file has its own status.
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
 pub(crate) enum Refusal {
     Problem(#[from] Error),
     File(#[from] live_origin::Error),
-    Path(#[from] PathRejection),
-    Query(#[from] QueryRejection),
-    Body(#[from] BytesRejection),
 }
 
 impl IntoResponse for Refusal {
@@ -30,11 +28,20 @@ impl IntoResponse for Refusal {
         match self {
             Self::Problem(error) => error.into_response(),
             Self::File(error) => error.into_response(),
-            Self::Path(rejection) => rejection.into_response(),
-            Self::Query(rejection) => rejection.into_response(),
-            Self::Body(rejection) => rejection.into_response(),
         }
     }
+}
+
+/// Receives the body of a request, up to the gateway's limit.
+pub(crate) async fn receive_body(request: Request) -> Result<Bytes, Error> {
+    Bytes::from_request(request, &()).await.map_err(|rejection| {
+        if rejection.status() == StatusCode::PAYLOAD_TOO_LARGE {
+            NodeError::new(ErrorCode::RequestTooLarge, "the body exceeds limit.body_bytes_max")
+                .into()
+        } else {
+            Error::Malformed("the body broke off")
+        }
+    })
 }
 
 /// Reads a body, whatever type it says it has: `curl -d` says that it is a form.
@@ -83,7 +90,7 @@ mod tests {
     use super::optional_fields;
 
     #[test]
-    fn a_released_schema_requires_no_field_and_has_no_null() {
+    fn a_schema_requires_no_field_and_has_no_null() {
         #[derive(Serialize, JsonSchema)]
         #[schemars(transform = optional_fields)]
         struct Ban {

@@ -20,7 +20,6 @@ use mesh::Mesh;
 use platform_auth::{Keys, Reloadable, stream_keys};
 use platform_http::{ApiState, Authenticator, files::Files, rest::Endpoints};
 use platform_log::{Demand, LogClient, jobs::Runner};
-use proto::level::Rule;
 use rooms_control::{IngressRequest, TapRequest};
 use rooms_signal::streams::Origin;
 use rooms_webhooks::Webhooks;
@@ -388,9 +387,7 @@ async fn start_streams(
     let hls = Hls::new(registry.clone(), hls);
     spawn::task(faults::report(registry.subscribe_faults(), webhooks.clone()));
 
-    let levels = log.clone();
-    let upgraded = async move { levels.until_rule(Rule::MoreRemoteStreams).await };
-    remote_streams::start(mesh, &registry, &hls, upgraded);
+    remote_streams::start(mesh, &registry, &hls);
     control::start(log, &registry).await;
     (registry, hls)
 }

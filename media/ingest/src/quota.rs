@@ -5,7 +5,7 @@
 
 use media_api::{Demand, Permit};
 use platform_log::counted_refusal;
-use proto::{error::NodeError, level::Rule};
+use proto::error::NodeError;
 use state_library::library::{Library, LibraryCommand};
 use state_machine::reservations::{self, UploadKey};
 
@@ -58,7 +58,6 @@ impl Service {
     }
 
     fn needs_reservations(&self, library: &str) -> bool {
-        let log = &self.context.log;
-        reservations::are_needed(&log.state(), library) && log.level().has(Rule::UploadReservations)
+        reservations::are_needed(&self.context.log.state(), library)
     }
 }

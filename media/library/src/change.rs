@@ -57,7 +57,7 @@ pub enum Change {
     AddFile { asset: String, file: AssetFile, blob: Blob },
     /// What a probe found out about a file that is stored already.
     DescribeFile { asset: String, file: String, info: MediaInfo, playable: bool },
-    /// Replaces the description of a file. It needs `Rule::AssetFileEdits`.
+    /// Replaces the description of a file.
     EditFile { asset: String, file: AssetFile },
     /// Removes a file, if the asset has it.
     RemoveFile { asset: String, file: String },
@@ -72,7 +72,7 @@ pub enum Change {
     /// Deletes it with its files, if it exists.
     Delete { asset: String },
     /// Records what the classifier found. Unless it saw the whole video, it can only make the
-    /// verdict more severe. This and the following need `Rule::AssetReviews`.
+    /// verdict more severe.
     Review { asset: String, report: ReviewReport, task: Option<String>, is_whole: bool },
     /// An asset that this list creates is made `from` another. It is held if that one is held or
     /// blocked, and takes over a person's block.
@@ -81,9 +81,9 @@ pub enum Change {
     Decide { asset: String, verdict: Verdict, note: String, key: String },
     /// Withdraws it.
     WithdrawDecision { asset: String },
-    /// Changes whether viewers get it. It needs `Rule::Publications`.
+    /// Changes whether viewers get it.
     Publication { asset: String, change: PublicationChange },
-    /// Records what was drawn on the version that viewers now get. It needs the same rule.
+    /// Records what was drawn on the version that viewers now get.
     Watermark { asset: String, watermarks: DrawnWatermarks },
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use media_api::{Error, Scope};
 use platform_log::{Subscription, Update};
-use proto::{error::ErrorCode, level::Rule, store::View, time::LogTime};
+use proto::{error::ErrorCode, store::View, time::LogTime};
 use state_library::{
     library as rows,
     library::{LibraryCommand, LibraryEvent, QueueAction, RecordedEvent, UNCONFIRMED_MAX},
@@ -32,7 +32,7 @@ impl Library {
     /// one if there is none. The others are passed over, for all consumers.
     ///
     /// # Errors
-    /// The cluster's level is too low, or the log is not available.
+    /// The log is not available.
     pub async fn lease_events(
         &self,
         scope: &Scope,
@@ -41,7 +41,6 @@ impl Library {
         is_wanted: fn(&RecordedEvent) -> bool,
     ) -> Result<Vec<RecordedEvent>, Error> {
         let log = &self.context.log;
-        log.require_rule(Rule::EventQueue)?;
         let deadline = Instant::now() + wait;
         let mut changes = log.subscribe::<rows::Library>();
 

@@ -24,7 +24,6 @@ use media_model::{
 use parking_lot::Mutex;
 use proto::{
     error::{ErrorCode, NodeError},
-    level::Rule,
     store::View,
     time::LogTime,
 };
@@ -277,7 +276,7 @@ impl Library {
     /// # Errors
     /// The search's category does not exist, or the log cannot be read.
     pub async fn search(&self, scope: &Scope, search: Search) -> Result<AssetList, NodeError> {
-        self.until_current().await?;
+        self.context.log.linearizable().await?;
         let (search, now) =
             (Arc::new((scope.library.clone(), search)), self.context.log.log_time());
         loop {
@@ -298,16 +297,12 @@ impl Library {
     /// that of the asset which it replaces.
     ///
     /// # Errors
-    /// One of them is invalid, or the cluster's level is too low for them or for `publish`.
+    /// One of them is invalid.
     pub async fn resolve_new(
         &self,
         scope: &Scope,
         mut asset: NewAsset,
     ) -> Result<NewAsset, NodeError> {
-        if asset.replaces.is_some() || asset.publish.is_some() || asset.encryption.is_some() {
-            let subject = "a new asset's replaces, publish or encryption";
-            self.context.log.require_rule_for(subject, Rule::Publications)?;
-        }
         if let Some((check, encryption)) =
             self.encryption_check.get().zip(asset.encryption.as_ref())
         {
@@ -419,13 +414,8 @@ impl Library {
         &self,
         look: impl FnOnce(&dyn View) -> T + Send + 'static,
     ) -> Result<T, NodeError> {
-        self.until_current().await?;
-        self.context.log.read(look).await
-    }
-
-    async fn until_current(&self) -> Result<(), NodeError> {
         self.context.log.linearizable().await?;
-        self.context.log.require_rule(Rule::Library)
+        self.context.log.read(look).await
     }
 
     pub(crate) async fn submit(&self, command: &LibraryCommand) -> Result<(), NodeError> {

@@ -5,7 +5,6 @@ use media_api::Scope;
 use media_model::asset::Asset;
 use proto::{
     error::{ErrorCode, NodeError},
-    level::Rule,
     store::View,
     time::LogTime,
 };
@@ -40,9 +39,8 @@ impl Library {
     /// Ends the URLs that have been signed for the viewer with this digest.
     ///
     /// # Errors
-    /// The cluster's level is too low, too many viewers are revoked, or the log does not answer.
+    /// Too many viewers are revoked, or the log does not answer.
     pub async fn revoke_viewer(&self, scope: &Scope, viewer: String) -> Result<(), NodeError> {
-        self.context.log.require_rule_for("viewer", Rule::ViewerRevocations)?;
         let command = LibraryCommand::RevokeViewer { library: scope.library.clone(), viewer };
         self.submit(&command).await.inspect_err(|error| {
             if error.code == ErrorCode::TooMany {

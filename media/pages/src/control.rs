@@ -14,9 +14,8 @@ use platform_auth::Claims;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
-    level::Rule,
 };
-use state_machine::jobs::{self, JOBS_OF_KIND_LEGACY_MAX, Job, JobKind as _, JobPolicy, Jobs};
+use state_machine::jobs::{self, Job, JobKind as _, JobPolicy, Jobs};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::{
@@ -32,7 +31,7 @@ use crate::{
 /// How long a recording can be read after its end.
 const KEPT_FOR: Duration = Duration::from_hours(7 * 24);
 /// Beyond so many recordings the oldest finished one is forgotten earlier.
-const KEPT_MAX: usize = JOBS_OF_KIND_LEGACY_MAX / 2;
+const KEPT_MAX: usize = 2_048;
 /// How long a call waits for a recording that is between two nodes.
 const HOLDER_WITHIN: Duration = Duration::from_secs(4);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
@@ -190,16 +189,9 @@ impl Host {
         Ok(())
     }
 
-    /// Sees what other nodes have acknowledged.
-    pub(crate) async fn catch_up(&self) -> Result<(), NodeError> {
-        let log = &self.context.log;
-        log.require_rule(Rule::PageRecordings)?;
-        log.linearizable().await
-    }
-
     /// A recording of the caller's library, as the log has it.
     pub(crate) async fn find(&self, scope: &Scope, id: &str) -> Result<Row, Error> {
-        self.catch_up().await?;
+        self.context.log.linearizable().await?;
         let row = self.job(id).as_ref().and_then(Row::of);
         let missing = || NodeError::new(ErrorCode::TaskNotFound, "there is no such page recording");
         Ok(row.filter(|row| row.scope.library == scope.library).ok_or_else(missing)?)

@@ -108,7 +108,7 @@ async fn list(
     if !(1..=LIMIT_MAX).contains(&limit) {
         return Err(invalid(FieldError::new("limit", "must be from 1 to 500")));
     }
-    pages.host.catch_up().await?;
+    pages.host.context.log.linearizable().await?;
     let mut rows = pages.host.rows(scope);
     if let Some(after) = query.after {
         let unknown = || invalid(FieldError::new("after", "there is no such page recording"));

@@ -9,7 +9,6 @@ use media_library::{AssetRecord, Change, VIEWER_URL_AGE_MAX, is_for_admins};
 use media_model::{asset::PlaybackUrls, encryption::Encryption, review::Verdict, unit::Seconds};
 use proto::{
     error::{ErrorCode, NodeError},
-    level::Rule,
     link_keys::LinkMaker,
 };
 
@@ -251,7 +250,6 @@ async fn claim_of(
     viewer: &str,
     seconds: u64,
 ) -> Result<ViewerClaim, Error> {
-    playback.context.log.require_rule_for("viewer", Rule::ViewerRevocations)?;
     let seconds_max = VIEWER_URL_AGE_MAX.as_secs();
     if seconds > seconds_max {
         return Err(Error::field("seconds", format!("must be at most {seconds_max} with viewer")));

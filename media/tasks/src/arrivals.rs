@@ -13,7 +13,7 @@ use media_model::{
     task::{NewTask, Orchestration},
 };
 use platform_log::Update;
-use proto::{error::NodeError, level::Rule};
+use proto::error::NodeError;
 use state_library::{
     library::{Library, LibraryEvent},
     tasks as rows,
@@ -57,7 +57,7 @@ pub(crate) async fn follow(tasks: Tasks) {
             }
             _ = sweeps.tick() => Update::Gap,
         };
-        if is_settled || !log.is_leader() || !log.level().has(Rule::Tasks) {
+        if is_settled || !log.is_leader() {
             continue;
         }
         let mut records = Vec::new();
@@ -219,9 +219,7 @@ impl Tasks {
 
     /// The task that reviews a new asset, if the operator asks for that, or the asset waits for it.
     async fn review_of(&self, record: &AssetRecord) -> Result<Option<rows::NewTask>, NodeError> {
-        if !self.context.log.level().has(Rule::AssetReviews)
-            || !self.parts.classifier.is_due(&record.asset)
-        {
+        if !self.parts.classifier.is_due(&record.asset) {
             return Ok(None);
         }
 

@@ -13,7 +13,7 @@ use futures_util::future::join_all;
 use media_model::{Fault, task::WaitReason};
 use mesh::Channel;
 use platform_log::{Subscription, Update};
-use proto::{error::NodeError, id::NodeId, level::Rule, store::View, time::LogTime};
+use proto::{error::NodeError, id::NodeId, store::View, time::LogTime};
 use state_library::{tasks as rows, tasks::TaskEvent};
 use state_machine::{application_table::ApplicationTable, applications::Applications};
 use tokio::{
@@ -220,7 +220,7 @@ impl Dispatcher {
     /// Whether this node's view of the tasks is recent, and its commands can be applied.
     fn is_in_touch(&self) -> bool {
         let log = &self.tasks.context.log;
-        log.level().has(Rule::Tasks) && log.has_leader() && log.entries_to_catch_up() == 0
+        log.has_leader() && log.entries_to_catch_up() == 0
     }
 
     fn learn_abilities(&mut self) {

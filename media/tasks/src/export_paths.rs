@@ -1,7 +1,7 @@
 //! The [claims](state_machine::path_claims) of all that the library writes to buckets and folders.
 
 use media_model::{Fault, location::ObjectPath};
-use proto::{error::NodeError, level::Rule};
+use proto::error::NodeError;
 use state_machine::path_claims::{PathClaims, PathCommand, PathHash, PathWriter};
 
 use crate::{Tasks, rules::names::normalised};
@@ -16,7 +16,7 @@ const SUFFIX_DIGITS: usize = 10;
 
 impl Tasks {
     /// Claims all the paths, or none and returns `false`. The writer has seen files at the
-    /// `occupied` ones. Without [`Rule::PathClaims`] every claim is granted.
+    /// `occupied` ones.
     ///
     /// # Errors
     /// The log refuses the command.
@@ -28,9 +28,6 @@ impl Tasks {
         may_replace: bool,
     ) -> Result<bool, Fault> {
         let log = &self.context.log;
-        if !log.level().has(Rule::PathClaims) {
-            return Ok(true);
-        }
 
         let hash_of = |object: &ObjectPath| {
             let stored = self.parts.sources.in_store(object);

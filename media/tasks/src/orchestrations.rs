@@ -8,10 +8,7 @@ use media_model::{
     location::{MediaInput, MediaOutput, ObjectPath},
     task::{NewTask, Orchestration, Trigger},
 };
-use proto::{
-    error::{ErrorCode, NodeError},
-    level::Rule,
-};
+use proto::error::{ErrorCode, NodeError};
 use serde_json::Value;
 use state_library::tasks::{Definition, Folder, FolderWatch};
 use state_machine::jobs::{JobId, Jobs};
@@ -34,6 +31,10 @@ const EXTENSIONS_MAX: usize = 64;
 /// How long a request waits for a new trigger to learn which files are there already.
 const WATCHING_WITHIN: Duration = Duration::from_secs(10);
 
+fn all_presets() -> impl Iterator<Item = Orchestration> {
+    presets::orchestrations(true).into_iter().chain(presets::procedures())
+}
+
 impl Tasks {
     /// Presets and the library's own, by number.
     ///
@@ -41,14 +42,7 @@ impl Tasks {
     /// The log cannot be read.
     pub async fn orchestrations(&self, scope: &Scope) -> Result<Vec<Orchestration>, Error> {
         let own = self.own_orchestrations(scope).await?;
-        Ok(self.presets().chain(own).collect())
-    }
-
-    /// A node of 0.4.0 lacks the procedures, and would publish their assets unencrypted.
-    fn presets(&self) -> impl Iterator<Item = Orchestration> {
-        let has_procedures = self.context.log.level().has(Rule::Publications);
-        let procedures = presets::procedures().into_iter().filter(move |_| has_procedures);
-        presets::orchestrations(true).into_iter().chain(procedures)
+        Ok(all_presets().chain(own).collect())
     }
 
     /// One of them.
@@ -56,7 +50,7 @@ impl Tasks {
     /// # Errors
     /// There is none of this number.
     pub async fn orchestration(&self, scope: &Scope, number: u32) -> Result<Orchestration, Error> {
-        if let Some(preset) = self.presets().find(|preset| preset.number == number) {
+        if let Some(preset) = all_presets().find(|preset| preset.number == number) {
             return Ok(preset);
         }
         Ok(store::parse(&self.definition(scope, ORCHESTRATION, number).await?.document.json)?)
@@ -134,14 +128,7 @@ impl Tasks {
         let old = serde_json::from_str::<Orchestration>(&row.document.json).ok();
         let created_at = old.map_or(updated_at, |old| old.created_at);
         let name = given.name.trim().to_owned();
-        let mut new =
-            Orchestration { number, name, preset: false, created_at, updated_at, ..given };
-        if !self.context.log.level().has(Rule::FolderVariables) {
-            // A node of 0.3.0 would take the variables for the names of folders.
-            let watched = new.trigger.as_ref().and_then(|it| it.object.as_ref());
-            let folder = watched.map_or("", |it| it.path.as_str());
-            names::resolve_folders(new.output.as_mut(), &mut new.steps, folder);
-        }
+        let new = Orchestration { number, name, preset: false, created_at, updated_at, ..given };
         self.check_orchestration(scope, &new).await?;
         let object =
             new.trigger.as_ref().and_then(|it| it.object.as_ref()).filter(|_| !new.disabled);
@@ -180,7 +167,6 @@ impl Tasks {
         }
         let new = new.clone();
         let spec = self.with_catalog(scope, |catalog| trial(catalog, new)).await??;
-        self.require_known_fields(spec.steps.iter().map(|step| &step.step))?;
         self.check_outputs(scope, &spec).await
     }
 

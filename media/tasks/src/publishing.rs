@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use media_library::{AssetRecord, Change, stop_publication as stop};
 use media_model::{Fault, FaultKind, info::MediaInfo, task::TaskState};
-use proto::{error::NodeError, level::Rule};
+use proto::error::NodeError;
 use state_library::{
     library::{PublicationChange, PublishWhen, TaskOutcome},
     tasks::NewTask,
@@ -38,10 +38,6 @@ impl Tasks {
         target: Option<&AssetRecord>,
         tasks: &[NewTask],
     ) -> Result<Vec<Change>, NodeError> {
-        if !self.context.log.level().has(Rule::Publications) {
-            return Ok(Vec::new());
-        }
-
         let awaits_all = record.publish_when == PublishWhen::AfterTasks || target.is_some();
         let mut changes = Vec::new();
         let mut specs = Vec::new();
@@ -114,27 +110,10 @@ impl Tasks {
         orchestration.is_ok_and(|it| it.steps.iter().any(protection::may_protect))
     }
 
-    /// The change by which a new `asset` of a task awaits that task, if that is to protect it.
-    /// `origin` is as [`TaskSpec::origin`] gives it.
-    pub(crate) fn wait_of_result(
-        &self,
-        task: &StoredTask,
-        origin: Option<usize>,
-        asset: &str,
-    ) -> Option<Change> {
-        task.spec.protections(origin).next()?;
-        let change = PublicationChange::Await(task.id.clone());
-        let is_known = self.context.log.level().has(Rule::Publications);
-        is_known.then(|| Change::Publication { asset: asset.into(), change })
-    }
-
     /// The changes that tell the assets which may await a task of its end, or of its restart.
     pub(crate) async fn reports(&self, before: &TaskStatus, task: &StoredTask) -> Vec<Change> {
         let StoredTask { spec, status, .. } = task;
-        if has_ended(before.state()) == has_ended(status.state())
-            || spec.is_preparation()
-            || !self.context.log.level().has(Rule::Publications)
-        {
+        if has_ended(before.state()) == has_ended(status.state()) || spec.is_preparation() {
             return Vec::new();
         }
 
@@ -160,13 +139,22 @@ impl Tasks {
     /// now on. They would show the old video.
     pub(crate) async fn same_video(&self, task: &StoredTask) -> Option<Change> {
         let asset = task.status.asset.clone()?;
-        if !self.context.log.level().has(Rule::Publications) {
-            return None;
-        }
 
         let count = self.parts.library.record(&asset).await.ok()?.asset.replacements();
         Some(Change::Publication { asset, change: PublicationChange::RequireReplacements(count) })
     }
+}
+
+/// The change by which a new `asset` of a task awaits that task, if that is to protect it. `origin`
+/// is as [`TaskSpec::origin`] gives it.
+pub(crate) fn wait_of_result(
+    task: &StoredTask,
+    origin: Option<usize>,
+    asset: &str,
+) -> Option<Change> {
+    task.spec.protections(origin).next()?;
+    let change = PublicationChange::Await(task.id.clone());
+    Some(Change::Publication { asset: asset.into(), change })
 }
 
 /// Whether viewers would get a new asset without the protection that its `tasks` give only to what

@@ -15,7 +15,7 @@ use media_model::{
     task::{NewTask, Task, TaskState},
 };
 use platform_log::Update;
-use proto::{error::NodeError, level::Rule};
+use proto::error::NodeError;
 use state_library::{
     library::{Library, LibraryEvent},
     tasks::TaskCommand,
@@ -76,7 +76,6 @@ impl Tasks {
             return Ok(Some(known));
         }
 
-        self.context.log.require_rule(Rule::Translations)?;
         let Some(spec) = self.remake(&record, Selection::All).await? else { return Ok(None) };
         let permit = self.permit(scope, &spec)?;
         self.check_runnable(&spec)?;
@@ -88,7 +87,7 @@ impl Tasks {
     async fn keep_current(&self, asset: &str) -> bool {
         let Ok(record) = self.parts.library.record(asset).await else { return true };
         let due = remaking::due(&record.descriptions());
-        if due.is_empty() || !self.context.log.level().has(Rule::Translations) {
+        if due.is_empty() {
             return true;
         }
 

@@ -294,14 +294,7 @@ impl Tasks {
                     bytes_max,
                     permit,
                 ) {
-                    Err(error)
-                        if matches!(
-                            error.code,
-                            ErrorCode::RequestTooLarge | ErrorCode::FeatureNotYet
-                        ) =>
-                    {
-                        error.message
-                    }
+                    Err(error) if error.code == ErrorCode::RequestTooLarge => error.message,
                     row => return row,
                 }
             }

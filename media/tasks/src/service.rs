@@ -6,7 +6,6 @@ use axum::extract::FromRef;
 use media_api::MediaContext;
 use media_dubbing::Dubbing;
 use media_library::{Library, blobs::Blobs};
-use media_model::step::Step;
 use media_playback::Playback;
 use media_review::Classifier;
 use media_sandbox::Sandbox;
@@ -14,7 +13,7 @@ use media_sources::Sources;
 use media_speech::Speech;
 use parking_lot::Mutex;
 use platform_log::jobs::Runner;
-use proto::{error::NodeError, level::Rule, store::View};
+use proto::{error::NodeError, store::View};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
@@ -80,36 +79,7 @@ impl Tasks {
 
     /// Ends when this node knows all that was acknowledged anywhere.
     pub(crate) async fn until_current(&self) -> Result<(), NodeError> {
-        self.context.log.linearizable().await?;
-        self.context.log.require_rule(Rule::Tasks)
-    }
-
-    /// Refuses steps with a field that older nodes would fail on or pass over, while the cluster
-    /// has such nodes.
-    pub(crate) fn require_known_fields<'a>(
-        &self,
-        mut steps: impl Iterator<Item = &'a Step> + Clone,
-    ) -> Result<(), NodeError> {
-        let log = &self.context.log;
-        if steps.clone().any(|step| step.finds_plates() || step.finds_people()) {
-            log.require_rule_for("a search for plates or people", Rule::ObjectDetectors)?;
-        }
-        if steps.clone().any(Step::sets_cover) {
-            log.require_rule_for("a snapshot as the cover", Rule::Publications)?;
-        }
-        if let Some(field) = steps.clone().find_map(Step::dubbing_field) {
-            log.require_rule_for(&format!("this {field}"), Rule::Dubbing)?;
-        }
-        if steps.clone().any(|step| matches!(step, Step::Translate(_))) {
-            log.require_rule_for("the step translate", Rule::Translations)?;
-        }
-        if let Some(field) = steps.clone().find_map(Step::extended_field) {
-            log.require_rule_for(&format!("this {field}"), Rule::ExtendedSteps)?;
-        }
-        if let Some(field) = steps.find_map(Step::glossary_or_play_field) {
-            log.require_rule_for(&format!("this {field}"), Rule::GlossaryAndPlay)?;
-        }
-        Ok(())
+        self.context.log.linearizable().await
     }
 
     /// A linearizable read.

@@ -108,7 +108,6 @@ impl Tasks {
         bytes_max: usize,
         _: Permit,
     ) -> Result<rows::NewTask, NodeError> {
-        self.require_known_fields(spec.steps.iter().map(|step| &step.step))?;
         let document = self.seal(spec, bytes_max)?;
         // Older nodes would derive other ids for the same task.
         if self.context.log.level().has(Rule::RetiredAssetIds) {

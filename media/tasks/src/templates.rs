@@ -7,7 +7,6 @@ use media_model::{
 };
 use proto::{
     error::{ErrorCode, NodeError},
-    level::Rule,
     store::View,
 };
 use serde_json::Value;
@@ -152,18 +151,12 @@ impl Tasks {
         row: Definition,
         template: NewTemplate,
     ) -> Result<Option<Template>, Error> {
-        if kind == TemplateKind::Glossary {
-            self.context.log.require_rule(Rule::GlossaryTemplates)?;
-        }
-
         let NewTemplate { name, description, parameters } = template;
         plan::check_length("name", &name, NAME_CHARS_MAX).map_err(invalid)?;
         plan::check_length("description", &description, DESCRIPTION_CHARS_MAX).map_err(invalid)?;
         let checked =
             self.with_catalog(scope, move |it| plan::template(it, kind, parameters)).await?;
         let parameters = checked.map_err(|refusal| refusal.within("parameters"))?;
-        let step = plan::step_of_template(kind, &parameters);
-        self.require_known_fields(step.iter())?;
         let (number, updated_at) = (row.number, self.context.now());
         let old = serde_json::from_str::<Template>(&row.document.json).ok();
         let created_at = old.map_or(updated_at, |old| old.created_at);

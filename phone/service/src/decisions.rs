@@ -61,8 +61,7 @@ impl PhoneCall {
     }
 
     /// Applies the decisions of the meeting that the call has just entered. One that reached the
-    /// log just before the join has found nobody. Only at `Rule::ScreenedArrivals` has a move
-    /// applied them already.
+    /// log just before the join has found nobody.
     pub(crate) async fn apply_decisions_inside(&mut self) -> Result<(), Error> {
         // It may have been moved on meanwhile, and is then checked where it arrives.
         let own = self.participant();

@@ -60,7 +60,7 @@ pub(crate) struct RefusedSipCall {
     refusal: KeptRefusal,
 }
 
-/// Nodes of released versions exchange it in this shape.
+/// A refusal as nodes keep and exchange it.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct KeptRefusal {

@@ -12,7 +12,7 @@ use livekit_protocol as pb;
 use platform_auth::KeyGrant;
 use platform_http::{Error, Provenance};
 use prost::Message as _;
-use proto::{id::RoomName, level::Rule};
+use proto::id::RoomName;
 use state_telephony::trunks::SipEntry;
 
 use crate::{PhoneService, service::Phone};
@@ -95,8 +95,6 @@ impl Phone {
         if wanted.is_none() {
             return Ok(Appendix::default());
         }
-        // The calls of an older node would go unrecorded.
-        self.log.require_rule_for("room_config.egress", Rule::DispatchRuleEgress)?;
 
         let egress = RuleEgress { wanted, api_key, provenance: provenance.to_bytes() };
         let sealed = self.secret.seal(SEALED_FOR, &egress.encode_to_vec());

@@ -54,7 +54,7 @@ use rooms_signal::{
         data,
         reserved::{SERVER_TOPIC_PREFIX, is_server_topic},
     },
-    node_api::{AdminAnswer, JoinedSession, Leave, NodeError, Reply, SessionEvent},
+    node_api::{JoinedSession, Leave, NodeError, Reply, SessionEvent},
 };
 use sfu_shard::api::ShardCommand;
 use state_machine::rooms::{RoomDomainEvent, Rooms};
@@ -184,12 +184,6 @@ impl Control {
                 let answer = self.answer(then);
                 let _ = reply.send(answer);
             }
-            // Only at feature level 0, where the departure and the join are two commands.
-            Continuation::Move { moving, reply } => self.enter(*moving, reply),
-            Continuation::Moved { moving, reply } => {
-                self.arrive(*moving);
-                let _ = reply.send(Ok(AdminAnswer::Done));
-            }
         }
     }
 
@@ -231,10 +225,6 @@ impl Control {
                     .increment(1);
             }
             Continuation::Call { then, reply } => self.refuse_call(then, reply, refusal),
-            Continuation::Move { reply, .. } => {
-                let _ = reply.send(Err(refusal));
-            }
-            Continuation::Moved { moving, reply } => self.fail_move(&moving, reply, refusal),
         }
     }
 
@@ -278,7 +268,7 @@ impl Control {
         let room = self.updates.state().show_room(room);
         let others = self.visible_others(&room, &join.identity);
         let shard = self.least_loaded_shard();
-        let config = feeds.is_none().then(|| media::peer_config(&join, self.log.level()));
+        let config = feeds.is_none().then(|| media::peer_config(&join));
         let peer = self.open_peer(shard, config, &join.device);
         let is_injected = feeds.is_some();
         let session = LocalParticipant {

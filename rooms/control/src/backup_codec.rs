@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{
     id::{ParticipantSid, PeerId, TrackKey, TrackSid},
-    level::Rule,
     media::{Codec, Quality},
     room::{Publication, command::ParticipantAction},
 };
@@ -46,8 +45,7 @@ impl Control {
     /// A subscriber lacks a track's codec: `peer`, or else one at another node. Returns whether the
     /// track has a backup codec to change to.
     pub(super) fn want_backup(&mut self, key: TrackKey, peer: Option<PeerId>) -> bool {
-        // Older nodes ignore the request, and cannot take over a track that has changed.
-        if !self.log.level().has(Rule::BackupCodecs) || self.backup_of(key).is_none() {
+        if self.backup_of(key).is_none() {
             return false;
         }
 
@@ -111,8 +109,7 @@ impl Control {
 
         let is_backup = announced.codec.is_some() && announced.codec == unused_backup(publication);
         if is_backup && owner.sid == *sid {
-            // Older nodes cannot ask for a second stream.
-            let is_simulcast = *is_simulcast && self.log.level().has(Rule::SimulcastCodecs);
+            let is_simulcast = *is_simulcast;
             let encodings = announced.encodings;
             let backup = AnnouncedBackup { cid: cid.clone(), encodings, is_simulcast };
             session.uplink.backups.insert(track.clone(), backup);

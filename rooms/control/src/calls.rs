@@ -6,7 +6,6 @@ use platform_auth::LEEWAY_S;
 use proto::{
     error::{ErrorCode, Retry},
     id::{Identity, ParticipantSid, RoomName, TrackSid},
-    level::Rule,
     room::{
         LeaveReason, Reject, RoomCommand,
         command::{ParticipantAction, RevokedTokens, RoomAction, TokenDates},
@@ -94,7 +93,7 @@ impl Control {
         let state = self.log.state();
         let found = state.rooms.participant(&room, identity);
         let is_there = found.is_some_and(|who| !revokes || !who.kind.is_forwarded());
-        if is_there || !self.log.level().has(Rule::MeetingWideRemoval) {
+        if is_there {
             return room;
         }
         let elsewhere = state.meeting(&room).sessions(identity).next();
@@ -136,13 +135,7 @@ impl Control {
         let then = PendingAnswer::Revoked(room, identity, tokens);
         match (found, allowed) {
             // A move between the two would leave somebody connected whose tokens are revoked.
-            (Some(_), Ok(())) if self.log.level().has(Rule::MeetingWideRemoval) => {
-                self.submit_both([revoke, leave], call_then(then, reply));
-            }
-            (Some(_), Ok(())) => {
-                self.submit(&revoke, Continuation::None);
-                self.submit(&leave, call_then(then, reply));
-            }
+            (Some(_), Ok(())) => self.submit_both([revoke, leave], call_then(then, reply)),
             (Some(_), Err(_)) => self.submit(&leave, call_then(then, reply)),
             (None, Ok(())) => self.submit(&revoke, call_then(then, reply)),
             (None, Err(reject)) => {
@@ -237,20 +230,20 @@ impl Control {
         let _ = reply.send(Err(refusal));
     }
 
-    /// Refuses to acknowledge a revocation that is not in the state. Without
-    /// [`Rule::TokenRevocation`] a participant is only removed.
+    /// Refuses to acknowledge a revocation that is not in the state.
     fn check_revoked(
         &self,
         room: &RoomName,
         identity: &Identity,
         tokens: RevokedTokens,
     ) -> Result<(), NodeError> {
-        let level = self.log.level();
         let revoked = self.rooms().revoked_tokens(room, identity);
-        if !level.has(Rule::TokenRevocation) || revoked.union(tokens) == revoked {
+        if revoked.union(tokens) == revoked {
             return Ok(());
         }
-        self.rooms().may_revoke(self.now(), level, room, identity).map_err(revocation_refused)?;
+        self.rooms()
+            .may_revoke(self.now(), self.log.level(), room, identity)
+            .map_err(revocation_refused)?;
         let message = "the tokens were not revoked; repeat the call with revoke_token_ts";
         Err(NodeError::new(ErrorCode::OutcomeUnknown, message))
     }
@@ -259,12 +252,7 @@ impl Control {
         let Some((command, then)) = room_call(call) else { return };
         if let PendingAnswer::Twice(second, room, identity) = then {
             let then = call_then(PendingAnswer::Participant(room, identity), reply);
-            if self.log.level().has(Rule::RoomTransactions) {
-                return self.submit_both([command, *second], then);
-            }
-            self.submit(&command, Continuation::None);
-            self.submit(&second, then);
-            return;
+            return self.submit_both([command, *second], then);
         }
         self.submit_opening(command, call_then(then, reply));
     }

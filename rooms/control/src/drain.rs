@@ -10,7 +10,6 @@ use std::{
 
 use proto::{
     id::{ParticipantSid, RoomName},
-    level::Rule,
     room::LeaveReason,
     time::LogTime,
 };
@@ -97,10 +96,8 @@ impl Control {
         }
     }
 
-    /// Without [`Rule::Migration`] a client might land on a node that cannot relay its call.
     fn can_hand_over(&self) -> bool {
-        self.log.level().has(Rule::Migration)
-            && self.log.has_leader()
+        self.log.has_leader()
             && self.log.reachable().into_iter().any(|node| self.relay.is_linked(node))
     }
 

@@ -165,11 +165,6 @@ enum Continuation {
     DataSubscription,
     /// Answer the server API by what the state holds then.
     Call { then: calls::PendingAnswer, reply: Reply<AdminAnswer> },
-    /// Second half of a move without `Rule::RoomTransactions`: the participant has left, bring it
-    /// into the other room.
-    Move { moving: Box<move_participant::MoveState>, reply: Reply<AdminAnswer> },
-    /// Last part of a move without `Rule::RoomTransactions`: the participant is there.
-    Moved { moving: Box<move_participant::MoveState>, reply: Reply<AdminAnswer> },
 }
 
 /// Delivers injected tracks to a session without a peer.

@@ -4,7 +4,6 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use proto::{
     id::{ParticipantSid, PeerId, RoomName, ShardId, TrackKey, TrackSid},
-    level::Level,
     media::{Codec, MediaKind, Mid, Source},
     room::{Device, Publication},
 };
@@ -318,10 +317,10 @@ impl Control {
 }
 
 /// How a session's peer is to be opened.
-pub(super) fn peer_config(join: &rooms_signal::node_api::Join, level: Level) -> PeerConfig {
+pub(super) fn peer_config(join: &rooms_signal::node_api::Join) -> PeerConfig {
     PeerConfig {
         mode: if join.single_pc { PeerMode::Single } else { PeerMode::Dual },
-        codecs: join.codecs.iter().copied().filter(|codec| codec.level() <= level).collect(),
+        codecs: join.codecs.clone(),
         data: true,
     }
 }

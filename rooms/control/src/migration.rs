@@ -4,7 +4,6 @@ use std::{collections::VecDeque, time::Duration};
 
 use proto::{
     id::{ParticipantSid, RoomName},
-    level::Rule,
     media::Quality,
     room::{
         LeaveReason, Participant, Publication, RoomCommand,
@@ -145,10 +144,6 @@ impl Control {
 
     /// How this node ends a session. After a pause or a partition it may no longer be the host.
     pub(super) fn leave_action(&self, reason: LeaveReason) -> ParticipantAction {
-        if self.log.level().has(Rule::Migration) {
-            ParticipantAction::LeaveFrom { node: self.log.node(), reason }
-        } else {
-            ParticipantAction::Leave { reason }
-        }
+        ParticipantAction::LeaveFrom { node: self.log.node(), reason }
     }
 }

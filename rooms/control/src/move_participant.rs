@@ -1,14 +1,12 @@
 //! Moving a participant to another room: it leaves one and enters the other, keeps its connections,
 //! and publishes the same tracks again under the same sids.
 //!
-//! Both halves are one transaction, which any node may submit and the hosting node follows. Without
-//! [`Rule::RoomTransactions`] the hosting node submits one after the other.
+//! Both halves are one transaction, which any node may submit and the hosting node follows.
 
 use std::collections::BTreeMap;
 
 use proto::{
     id::{Identity, ParticipantSid, RoomName},
-    level::Rule,
     media::Mid,
     room::{
         LeaveReason, Participant, Publication, Reject, RoomCommand, RoomEvent,
@@ -16,7 +14,7 @@ use proto::{
         event::EventKind,
     },
 };
-use rooms_signal::node_api::{AdminAnswer, Moved, NodeError, Reply, SessionEvent, SessionMessage};
+use rooms_signal::node_api::{AdminAnswer, Moved, Reply, SessionEvent, SessionMessage};
 use state_machine::rooms::RoomDomainEvent;
 
 use super::{
@@ -65,11 +63,6 @@ impl Control {
         };
         let (sid, publications) = (mint::participant_sid(), BTreeMap::new());
         let arriving = Participant { sid, publications, ..leaving.clone() };
-        if !self.log.level().has(Rule::RoomTransactions)
-            && let Some(moving) = self.move_state(leaving, &to, &arriving)
-        {
-            return self.submit(&leave, Continuation::Move { moving: Box::new(moving), reply });
-        }
         let then = Continuation::Call { then: PendingAnswer::Done, reply };
         self.submit_both([leave, self.join_command(to, arriving)], then);
     }
@@ -138,25 +131,6 @@ impl Control {
             room,
             action: RoomAction::Join { room_sid, create, participant: Box::new(participant) },
         }
-    }
-
-    /// Without [`Rule::RoomTransactions`]: it has left; brings it into the other room.
-    pub(super) fn enter(&self, moving: MoveState, reply: Reply<AdminAnswer>) {
-        let command = self.join_command(moving.to.clone(), moving.participant.clone());
-        self.submit(&command, Continuation::Moved { moving: Box::new(moving), reply });
-    }
-
-    /// Without [`Rule::RoomTransactions`]: the other room refused; the participant has left the
-    /// first and is in none.
-    pub(super) fn fail_move(
-        &mut self,
-        moving: &MoveState,
-        reply: Reply<AdminAnswer>,
-        refusal: NodeError,
-    ) {
-        let leave = rooms_signal::node_api::Leave { reason: LeaveReason::Removed, rejoin: false };
-        self.drop_session(&moving.from, Some(leave));
-        let _ = reply.send(Err(refusal));
     }
 
     /// The participant is in the other room: its session follows, and publishes again.

@@ -2,7 +2,6 @@
 
 use proto::{
     id::ParticipantSid,
-    level::Rule,
     room::{RoomCommand, command::RoomAction},
 };
 use sfu_shard::api::ShardCommand;
@@ -12,7 +11,7 @@ use super::{Continuation, Control};
 impl Control {
     /// Submits a command that may open a room, together with the playout delay in its settings.
     pub(super) fn submit_opening(&self, command: RoomCommand, then: Continuation) {
-        match playout_delay_of(&command).filter(|_| self.log.level().has(Rule::PlayoutDelay)) {
+        match playout_delay_of(&command) {
             Some(delay) => self.submit_both([command, delay], then),
             None => self.submit(&command, then),
         }

@@ -6,7 +6,6 @@ use proto::{
     error::ErrorCode,
     grant::{Grant, ParticipantKind},
     id::{Identity, ParticipantSid, RoomName, TrackSid},
-    level::Rule,
     media::{MediaKind, Mid, ViewSettings},
     room::{
         LeaveReason, Participant, Reject, RoomCommand,
@@ -161,10 +160,7 @@ impl Control {
                 self.shard(shard, ShardCommand::NeverPauseVideo { peer });
             }
             SessionMessage::KeepPacketTrailers => {
-                // Without the rule no track announces its trailers, so clients would not read them.
-                if self.log.level().has(Rule::PacketTrailers) {
-                    self.shard(shard, ShardCommand::KeepPacketTrailers { peer });
-                }
+                self.shard(shard, ShardCommand::KeepPacketTrailers { peer });
             }
             SessionMessage::NegotiateChannels(channels) => {
                 self.shard(shard, ShardCommand::NegotiateChannels { peer, channels });
@@ -198,13 +194,7 @@ impl Control {
     }
 
     fn on_publish(&mut self, sid: &ParticipantSid, intent: PublishIntent) {
-        let PublishIntent { cid, mut publication, backup_of } = intent;
-        for codec in [&mut publication.codec, &mut publication.backup_codec] {
-            codec.take_if(|codec| codec.level() > self.log.level());
-        }
-        if !self.log.level().has(Rule::PacketTrailers) {
-            publication.trailer_features.clear();
-        }
+        let PublishIntent { cid, publication, backup_of } = intent;
         if let Some(backup_of) = backup_of {
             return self.on_backup_announced(sid, &backup_of, cid, publication);
         }

@@ -1,15 +1,14 @@
-//! The registration of this node's receivers, and the way of its events into an outbox.
+//! The registration of this node's receivers, and the way of its events into the outbox.
 //!
-//! A node with receivers begins with an outbox in its memory. The log says of each
-//! cause for which receivers it was stored, and the leader takes it for the others, so every event
-//! is in exactly one outbox. After the registration, what is left in memory is imported ahead of
-//! what the cluster has stored meanwhile. A reload that changes the receivers begins this again.
+//! The cluster stores an event only for the receivers that are registered, and the log says which
+//! those were. So until its own are, the leader keeps their events in an outbox in its memory, and
+//! then imports them ahead of what the cluster has stored meanwhile. Delivery begins after that. A
+//! reload that changes the receivers begins this again.
 
 use std::{collections::VecDeque, ops::ControlFlow, sync::Arc, time::Duration};
 
 use conditions::{Condition, MINUTE};
 use platform_log::{LogClient, Subscription, Update, jobs::Runner};
-use proto::level::Rule;
 use state_machine::outbox::{
     self, Ack, Entry, Outbox, OutboxCommand, OutboxEvent, ReceiverId, Webhook,
 };
@@ -46,12 +45,11 @@ const UNREGISTERED: Condition = Condition::new(
 /// What the node hands to its [`Intake`].
 pub(crate) enum Message {
     Webhook(Box<Webhook>),
-    /// Asks for the log of the outbox in use, once all earlier events are in it.
-    Flush(oneshot::Sender<LogClient>),
+    /// Is answered once all earlier events are in the outbox.
+    Flush(oneshot::Sender<()>),
 }
 
 pub(crate) struct Intake {
-    /// The worker over the cluster's log.
     worker: DeliveryWorker,
     updates: Subscription<Outbox>,
     reloads: watch::Receiver<Arc<Receivers>>,
@@ -60,8 +58,8 @@ pub(crate) struct Intake {
     unsubmitted: VecDeque<Webhook>,
     /// The log in memory, until it is imported.
     local: Option<LogClient>,
-    /// Runs the jobs of the outbox in use.
-    runner: Runner,
+    /// Runs the jobs of delivery, once the receivers are registered.
+    runner: Option<Runner>,
 }
 
 impl Intake {
@@ -72,47 +70,57 @@ impl Intake {
         messages: mpsc::Receiver<Message>,
     ) -> Self {
         let (updates, reloads) = (log.subscribe(), endpoints.receivers.subscribe());
-        let local = endpoints.ids().next().map(|_| log.node_local());
         let (endpoints, counters) = (Arc::clone(endpoints), Arc::clone(counters));
-        let worker = DeliveryWorker { log: log.clone(), is_replicated: true, endpoints, counters };
-        let runner = start_runner(&worker, local.as_ref());
-        Self { worker, updates, reloads, messages, unsubmitted: VecDeque::new(), local, runner }
+        let worker = DeliveryWorker { log: log.clone(), endpoints, counters };
+        let unsubmitted = VecDeque::new();
+        let mut intake =
+            Self { worker, updates, reloads, messages, unsubmitted, local: None, runner: None };
+        intake.register_in_memory();
+        intake
     }
 
     pub(crate) async fn run(mut self, stop: CancellationToken) {
         while stop.run_until_cancelled(self.serve_until_reload()).await.is_some() {
-            self.runner.stop().await;
-            if self.local.is_none() {
-                let DeliveryWorker { log, endpoints, .. } = &self.worker;
-                self.local = endpoints.ids().next().map(|_| log.node_local());
-            }
-            self.runner = start_runner(&self.worker, self.local.as_ref());
+            self.stop_delivery().await;
+            self.register_in_memory();
         }
-        self.runner.stop().await;
+        self.stop_delivery().await;
         self.count_abandoned().await;
+    }
+
+    fn register_in_memory(&mut self) {
+        let DeliveryWorker { log, endpoints, .. } = &self.worker;
+        if endpoints.ids().next().is_some() {
+            register(self.local.get_or_insert_with(|| log.node_local()), endpoints);
+        }
+    }
+
+    async fn stop_delivery(&mut self) {
+        if let Some(runner) = self.runner.take() {
+            runner.stop().await;
+        }
     }
 
     async fn serve_until_reload(&mut self) {
         if let Some(local) = self.local.clone() {
-            if self.serve_from_memory(&local).await.is_break() {
+            if self.register_in_cluster(&local).await.is_break() {
                 return;
             }
-            self.runner.stop().await;
             for receiver in self.worker.endpoints.ids() {
                 self.import(&local, receiver).await;
             }
-            (self.local, self.runner) = (None, self.worker.start());
+            self.local = None;
         }
+        self.runner = Some(self.worker.start());
         self.serve().await;
     }
 
     /// Continues when the receivers are registered, and `local` has all that happened before.
     /// Breaks when they have changed.
-    async fn serve_from_memory(&mut self, local: &LogClient) -> ControlFlow<()> {
+    async fn register_in_cluster(&mut self, local: &LogClient) -> ControlFlow<()> {
         let log = self.worker.log.clone();
         let registrations = self.worker.endpoints.registrations();
         let mut registered = std::pin::pin!(async {
-            log.until_rule(Rule::WebhookOutbox).await;
             for registration in &registrations {
                 // `serve` tries again.
                 let _ = log.submit_until_applied::<Outbox>(registration).await;
@@ -126,10 +134,6 @@ impl Intake {
                 () = &mut registered => break,
                 update = local_updates.next() => self.count_dropped(&update),
                 update = self.updates.next() => self.on_update(update),
-                // With an outbox they wait for the cluster, whose other receivers get them too.
-                Some(message) = self.messages.recv(), if !log.level().has(Rule::WebhookOutbox) => {
-                    self.on_messages(local, message).await;
-                }
             }
         }
         while let Some(update) = self.updates.try_next() {
@@ -155,7 +159,7 @@ impl Intake {
                     }
                 }
                 update = self.updates.next() => self.on_update(update),
-                Some(message) = self.messages.recv() => self.on_messages(&log, message).await,
+                Some(message) = self.messages.recv() => self.on_messages(message).await,
             }
         }
     }
@@ -198,7 +202,7 @@ impl Intake {
     }
 
     /// Appends the webhooks that wait, one command at a time, so that retries keep their order.
-    async fn on_messages(&mut self, log: &LogClient, first: Message) {
+    async fn on_messages(&mut self, first: Message) {
         let waiting = std::iter::from_fn(|| self.messages.try_recv().ok());
         let mut flushes = Vec::new();
         for message in std::iter::once(first).chain(waiting).take(BATCH_MAX) {
@@ -210,10 +214,10 @@ impl Intake {
         while !self.unsubmitted.is_empty() {
             let count = batch_len(self.unsubmitted.iter());
             let webhooks = self.unsubmitted.iter().take(count).cloned().collect();
-            self.submit(log, &OutboxCommand::Append { webhooks, except: Vec::new() }, count).await;
+            self.submit(&OutboxCommand::Append { webhooks, except: Vec::new() }, count).await;
             self.unsubmitted.drain(..count);
         }
-        flushes.into_iter().for_each(|reply| _ = reply.send(log.clone()));
+        flushes.into_iter().for_each(|reply| _ = reply.send(()));
     }
 
     /// Moves a receiver's entries from memory to the cluster.
@@ -226,15 +230,14 @@ impl Intake {
             entries.truncate(count);
             let moved = |entry: &Entry| Ack { sequence: entry.sequence, is_accepted: true };
             let acks = entries.iter().map(moved).collect();
-            self.submit(&self.worker.log, &OutboxCommand::Import { receiver, entries }, count)
-                .await;
+            self.submit(&OutboxCommand::Import { receiver, entries }, count).await;
             drop(local.submit::<Outbox>(&OutboxCommand::Acknowledge { receiver, acks }));
         }
     }
 
     /// Submits a command that carries `count` webhooks.
-    async fn submit(&self, log: &LogClient, command: &OutboxCommand, count: usize) {
-        if let Err(error) = log.submit_until_applied::<Outbox>(command).await {
+    async fn submit(&self, command: &OutboxCommand, count: usize) {
+        if let Err(error) = self.worker.log.submit_until_applied::<Outbox>(command).await {
             self.dropped(count as u64, &error.to_string());
         }
     }
@@ -260,13 +263,6 @@ impl Intake {
             DROPPED.occurred("", format_args!("Webhook events were lost: {reason}"));
         }
     }
-}
-
-/// Starts delivering from the outbox in memory if there is one, or else from the cluster's.
-fn start_runner(worker: &DeliveryWorker, local: Option<&LogClient>) -> Runner {
-    let Some(log) = local.cloned() else { return worker.start() };
-    register(&log, &worker.endpoints);
-    DeliveryWorker { log, is_replicated: false, ..worker.clone() }.start()
 }
 
 /// How many of the first webhooks go into one command: at least one.

@@ -2,8 +2,7 @@
 //! accept.
 //!
 //! One node at a time delivers to a receiver, under a job's lease: at least once, and in order for
-//! each room. Until the receiver is registered in the cluster, which needs [`Rule::WebhookOutbox`],
-//! the same code runs over an outbox in this node's memory.
+//! each room.
 //!
 //! Codemap: `intake` registration, and this node's events on their way into an outbox; `worker` the
 //! job of one receiver; `set_aside` events that it fails at; `endpoint` sending; `filter` which
@@ -30,7 +29,6 @@ use platform_auth::Keys;
 use platform_log::LogClient;
 use proto::{
     id::StreamName,
-    level::Rule,
     recorded_file::RecordedFile,
     room::{Participant, Publication, Room},
 };
@@ -108,13 +106,11 @@ impl Webhooks {
         }
     }
 
-    /// Waits until the cluster stores events for this node's receivers, if its level allows that.
-    /// Without a leader it gives up after two seconds, and registration goes on in the background.
+    /// Waits until the cluster stores events for this node's receivers. Without a leader it gives
+    /// up after two seconds, and registration goes on in the background.
     pub async fn registered(&self) {
         let registered = async {
-            while self.log.level().has(Rule::WebhookOutbox)
-                && !self.endpoints.are_registered(&self.log)
-            {
+            while !self.endpoints.are_registered(&self.log) {
                 sleep(POLL).await;
             }
         };
@@ -139,8 +135,7 @@ impl Webhooks {
             let state = self.log.state();
             let egress = file.source.egress.as_ref().and_then(|id| state.egresses.egress(id));
             let mut payload = body::recording(kind, file, egress);
-            // A node of 0.3.0 would send the subject in place of the file.
-            if let Some(egress) = egress.filter(|_| self.log.level().has(Rule::EgressInWebhooks)) {
+            if let Some(egress) = egress {
                 payload.subject = Subject::egress(egress, state.room_sid_of_egress(egress));
             }
             payload
@@ -188,20 +183,18 @@ impl Webhooks {
 
     async fn until_delivered(&self) {
         for receiver in self.endpoints.ids() {
-            while let Some(outbox) = self.flush().await
-                && owes(&outbox, receiver).await
-            {
+            while self.flush().await.is_some() && owes(&self.log, receiver).await {
                 sleep(POLL).await;
             }
         }
         self.flush().await;
     }
 
-    /// The log whose outbox has taken all earlier events; `None` once stopped.
-    async fn flush(&self) -> Option<LogClient> {
-        let (reply, outbox) = oneshot::channel();
+    /// Waits until the outbox has taken all earlier events; `None` once stopped.
+    async fn flush(&self) -> Option<()> {
+        let (reply, flushed) = oneshot::channel();
         self.intake.send(Message::Flush(reply)).await.ok()?;
-        outbox.await.ok()
+        flushed.await.ok()
     }
 }
 

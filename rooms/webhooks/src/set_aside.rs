@@ -8,7 +8,6 @@ use std::{convert::Infallible, time::Duration};
 
 use platform_log::{Update, jobs::Attempt};
 use platform_outbound::delivery::TurnEnd;
-use proto::level::Rule;
 use state_machine::outbox::{
     self, Ack, Delivery, Entry, Outbox, OutboxCommand, OutboxEvent, ReceiverId, Webhook, set_aside,
 };
@@ -40,11 +39,8 @@ impl SetAsideSender<'_> {
     /// Ends the turn in which the receiver has failed at the `first` entry of a queue, as it did
     /// `failures` times before.
     pub(crate) async fn look_past(&self, first: Entry, failures: u32) -> TurnEnd {
-        let DeliveryWorker { log, is_replicated, endpoints, .. } = self.worker;
-        let is_allowed = *is_replicated
-            && log.level().has(Rule::WebhooksSetAside)
-            && !endpoints.receivers.get().strict_order;
-        if !is_allowed || failures % LOOK_PAST_EVERY != LOOK_PAST_EVERY - 1 {
+        let is_order_strict = self.worker.endpoints.receivers.get().strict_order;
+        if is_order_strict || failures % LOOK_PAST_EVERY != LOOK_PAST_EVERY - 1 {
             return TurnEnd::Failed;
         }
 

@@ -27,12 +27,10 @@ const LEADERS_HEAD_START: Duration = Duration::from_secs(3);
 /// The failure of a room that is logged as a warning, about half a minute after its first.
 const WARN_AT_FAILURES: u32 = 10;
 
-/// Delivers from the outbox of one log.
+/// Delivers from the cluster's outbox.
 #[derive(Clone)]
 pub(crate) struct DeliveryWorker {
     pub(crate) log: LogClient,
-    /// Whether the log is the cluster's, and not the one in this node's memory.
-    pub(crate) is_replicated: bool,
     pub(crate) endpoints: Arc<Endpoints>,
     pub(crate) counters: Arc<Counters>,
 }

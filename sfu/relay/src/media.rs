@@ -5,8 +5,8 @@
 //! | 0 | flags: the marker, and which optional fields follow |
 //! | 1 | codec (high four bits), part of a key frame (two), quality (two) |
 //! | 2-5, 6-9, 10-13 | alias; extended sequence number; RTP time |
-//! | 14.. | by flag: audio level 1, rotation 1, age 2, sender clock 12; then, each behind a byte |
-//! | | of length: capture time, dependency descriptor, padding |
+//! | 14.. | by flag: audio level 1, age 2, sender clock 12; then, each behind a byte of length: |
+//! | | capture time, dependency descriptor, padding |
 //! | rest | the payload as it came, which may be encrypted end to end |
 //!
 //! Header extensions cross as values, because their ids belong to one connection.
@@ -26,8 +26,6 @@ const FIXED_LEN: usize = 14;
 
 const MARKER: u8 = 1;
 const LEVEL: u8 = 1 << 1;
-/// Only nodes up to 0.4.0 write it, and its byte is skipped.
-const ROTATION: u8 = 1 << 2;
 const AGE: u8 = 1 << 3;
 const CLOCK: u8 = 1 << 4;
 const CAPTURE_TIME: u8 = 1 << 5;
@@ -140,7 +138,6 @@ impl RelayedPacket {
         let alias = Alias(reader.u32()?);
         let (seq, time) = (SeqNo(reader.u32()?.into()), RtpTime(reader.u32()?));
         let level = reader.optional(has(LEVEL), Reader::u8)?;
-        reader.optional(has(ROTATION), Reader::u8)?;
         let age_ms = reader.optional(has(AGE), Reader::u16)?.unwrap_or(0);
         let sender_clock = reader.optional(has(CLOCK), |reader| {
             Some(SenderClock { wallclock_us: reader.u64()?, time: RtpTime(reader.u32()?) })

@@ -13,7 +13,6 @@ const ECHO: u8 = 3;
 const ECHO_REPLY: u8 = 4;
 const STATUS: u8 = 5;
 const RELEASE: u8 = 6;
-/// Sent only from feature level 4 on, at which every node knows it.
 pub(crate) const DATA_TRACK: u8 = 7;
 
 /// Items of a list in one message at most, so that it fits into a datagram on every path.

@@ -172,14 +172,6 @@ fn the_first_version_keeps_its_bytes() {
 }
 
 #[test]
-fn the_rotation_that_an_older_node_sends_is_skipped() {
-    // The flags announce a rotation, which is 3, and an age of 7 ms.
-    let body = [0x0D, 0x52, 0, 0, 0, 2, 0, 1, 0x11, 0x70, 0, 0, 0, 5, 3, 0, 7, 9];
-    let (_, packet) = RelayedPacket::read(&body).unwrap();
-    assert_eq!((packet.age_ms, &*packet.content.payload), (7, &[9][..]));
-}
-
-#[test]
 fn the_packets_of_a_frame_leave_equally_long() {
     let (mut pair, lens) = (Pair::new(), [1_092, 1_099, 1_100, 1_100]);
     for datagram in pair.sealed(&lens) {

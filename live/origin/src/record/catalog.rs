@@ -22,9 +22,6 @@ type Answer<'a, T> = BoxFuture<'a, io::Result<T>>;
 ///
 /// An error that a client should see has a [`proto::error::NodeError`] inside.
 pub trait Catalog: fmt::Debug + Send + Sync {
-    /// Whether the cluster's feature level has a catalog. Until then files stay in the folder.
-    fn is_active(&self) -> bool;
-
     /// Whether the catalog can be changed now.
     fn is_writable(&self) -> bool;
 

@@ -355,9 +355,9 @@ impl RecordingsInner {
         spawn::blocking(move || work(&shared)).await.map_err(io::Error::other)?
     }
 
-    /// The catalog, once the cluster has one.
+    /// The catalog, if the recordings belong to a cluster.
     fn catalog(&self) -> Option<Arc<dyn Catalog>> {
-        self.config.catalog.clone().filter(|catalog| catalog.is_active())
+        self.config.catalog.clone()
     }
 
     /// The label of a new file.

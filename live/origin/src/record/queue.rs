@@ -292,13 +292,10 @@ async fn sweep(
     shared: &Arc<RecordingsInner>,
     hold: &mut Option<Guard>,
 ) -> io::Result<Option<Duration>> {
-    let Some(catalog) = shared.config.catalog.clone() else { return Ok(None) };
-    // Below the catalog's level the files stay here, and must not be removed with this node.
+    let Some(catalog) = shared.catalog() else { return Ok(None) };
+    // Files that are only here must not be removed with this node.
     let (names, has_sole_copies) = shared.blocking(RecordingsInner::queued_and_unsaved).await?;
     *hold = has_sole_copies.then(|| catalog.hold_removal());
-    if !catalog.is_active() {
-        return Ok(Some(SWEEP_EVERY));
-    }
     if names.is_empty() {
         return Ok(None);
     }

@@ -12,7 +12,6 @@ use proto::{
     },
     error::{ErrorCode, NodeError},
     id::{EgressId, RoomName, StreamName},
-    level::Rule,
 };
 use rooms_signal::streams::StreamClient;
 use state_calls::shares::ParticipantEgresses;
@@ -156,7 +155,7 @@ impl LiveApi {
         let Some(Session { state, feed, .. }) = self.open_session(stream.as_str()).await? else {
             return Ok(false);
         };
-        if may_join && feed.takes_inputs() && self.log.level().has(Rule::StreamInputs) {
+        if may_join && feed.takes_inputs() {
             return Ok(true);
         }
 
@@ -254,7 +253,7 @@ impl LiveApi {
         } else {
             self.provenance_with_participant(caller)
         };
-        let Some(user) = user_of(caller).filter(|_| self.log.level().has(Rule::UserQuotas)) else {
+        let Some(user) = user_of(caller) else {
             start.quota = self.share_of_room(caller, &id, &start)?;
             return self.change_egress(&provenance, id, EgressAction::Start(start)).await;
         };
@@ -267,7 +266,7 @@ impl LiveApi {
 
     /// The quota that leaves half of the API key's egresses to other rooms. The state machine
     /// enforces it, so concurrent requests cannot exceed it. It is for a back end's token of one
-    /// room, and for a participant's while the cluster has no [`ParticipantEgresses`].
+    /// room.
     fn share_of_room(&self, caller: &Caller, id: &EgressId, start: &Start) -> Result<Quota, Error> {
         let state = self.log.state();
         // A participant can have a token for each breakout room.
@@ -419,8 +418,8 @@ impl LiveApi {
         headers: &HeaderMap,
         stream: &StreamName,
     ) -> PlaybackUrls {
-        // A URL would outlast a participant's right to be in the call. Released clients expect the
-        // fields, so those of a recording are there, and expired in 1970.
+        // A URL would outlast a participant's right to be in the call. Clients expect the fields,
+        // so those of a recording are there, and expired in 1970.
         let is_withheld = is_off_air(stream.as_str()) && caller.participant_room().is_some();
         let signed_at_s = if is_withheld { 0 } else { self.clock.now().as_secs() };
         self.playback_signed_at(caller, headers, stream, signed_at_s)

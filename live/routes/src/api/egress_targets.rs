@@ -6,7 +6,6 @@ use platform_http::Error;
 use proto::{
     egress::{Reject, Target, reject::Fault, spec::TARGETS_MAX},
     error::{ErrorCode, NodeError},
-    level::Rule,
 };
 
 use super::LiveApi;
@@ -75,10 +74,6 @@ impl LiveApi {
             return Err(NodeError::new(ErrorCode::MixSpecInvalid, message).into());
         }
 
-        // An older node would push to the sealed address.
-        if !self.log.level().has(Rule::SealedStreamKeys) {
-            return Ok(target.clone());
-        }
         stream_keys::seal_target(&self.keys, api_key, target).ok_or(Error::Internal)
     }
 }

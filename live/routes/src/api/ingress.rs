@@ -9,10 +9,9 @@ use proto::{
     grant::{Grant, ParticipantKind, Permission},
     id::{IngressId, RoomName},
     ingress::{Ingress, IngressAction, IngressCommand, IngressParticipant, Input, StreamKey},
-    level::Rule,
 };
 use reqwest::Url;
-use state_calls::shares::{ParticipantIngresses, check_ingress_of_participant};
+use state_calls::shares::ParticipantIngresses;
 use state_machine::{ingress::Ingresses, makers::INGRESS_MAKERS};
 
 use super::{
@@ -66,14 +65,8 @@ impl LiveApi {
         let Some(user) = user_of(caller) else {
             return self.submit_for::<Ingresses>(&provenance, &command).await;
         };
-        if self.log.level().has(Rule::UserQuotas) {
-            let command = by_user(caller, user, command);
-            return self.submit_for::<ParticipantIngresses>(&provenance, &command).await;
-        }
-
-        // Older nodes know no shares, so requests that are in flight together can exceed them.
-        check_ingress_of_participant(&self.log.state(), &command)?;
-        self.submit::<Ingresses>(&command).await
+        let command = by_user(caller, user, command);
+        self.submit_for::<ParticipantIngresses>(&provenance, &command).await
     }
 
     /// Makes an ingress.
@@ -87,10 +80,7 @@ impl LiveApi {
         mut input: Input,
         guest: IngressParticipant,
     ) -> Result<Ingress, Error> {
-        // An older node would not recognise a sealed key.
-        if let Input::Encoder { key } | Input::Whip { key } = &mut input
-            && self.log.level().has(Rule::SealedStreamKeys)
-        {
+        if let Input::Encoder { key } | Input::Whip { key } = &mut input {
             let sealed = stream_keys::seal_key(&self.keys, &caller.key, key);
             *key = sealed.ok_or(Error::Internal)?;
         }
@@ -166,10 +156,11 @@ impl LiveApi {
     }
 
     /// A key passes every lock and ban. So a host gets only those that end with their removal,
-    /// unless their token has `ingressAdmin`, or the cluster notes no makers yet.
+    /// unless their token has `ingressAdmin`.
     async fn may_know_key(&self, caller: &Caller, id: IngressId) -> Result<bool, Error> {
-        let is_limited = !caller.is_ingress_admin() && self.log.level().has(Rule::UserQuotas);
-        let Some(user) = user_of(caller).filter(|_| is_limited) else { return Ok(true) };
+        let Some(user) = user_of(caller).filter(|_| !caller.is_ingress_admin()) else {
+            return Ok(true);
+        };
         let maker = self.log.read(move |rows| INGRESS_MAKERS.maker_of(rows, id.as_str())).await?;
         Ok(maker.is_some_and(|maker| maker.identity == user.identity))
     }

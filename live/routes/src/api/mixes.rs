@@ -4,7 +4,6 @@ use platform_http::{Error, Provenance};
 use proto::{
     egress::{Egress, EgressSpec},
     id::{EgressId, StreamName},
-    level::Rule,
 };
 use state_streams::mixes::{self, Mix, MixAction, MixCommand, MixInput, Mixes};
 
@@ -43,7 +42,7 @@ impl LiveApi {
         // that encoder is away.
         let shows_encoder = inputs.iter().any(|input| input.stream == stream);
         self.joins_show(&stream, shows_encoder).await?;
-        spec.joins_show = shows_encoder && self.log.level().has(Rule::StreamInputs);
+        spec.joins_show = shows_encoder;
 
         let quota = self.config.quota;
         let room_sid = minted("RM_", &rand::random::<[u8; 12]>()).into();

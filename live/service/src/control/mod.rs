@@ -13,7 +13,6 @@ use platform_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,
-    level::Rule,
     time::LogTime,
 };
 use state_streams::stream_bans::{self, StreamBanCommand, StreamBans};
@@ -96,11 +95,7 @@ impl StreamControl {
         let is_new_stream_ban = present.is_none() && target.viewer.is_none();
         let reason = terms.reason.or_else(|| Some(present?.reason)).unwrap_or_default();
 
-        // Without the rule no ban covers recordings, so there is nothing to switch off.
-        let can_cover = self.log.level().has(Rule::BansCoverRecordings);
-        let by_default = is_new_stream_ban.then_some(can_cover);
-        let covers_recordings = terms.covers_recordings.or(by_default);
-        let command = match covers_recordings.filter(|covers| *covers || can_cover) {
+        let command = match terms.covers_recordings.or_else(|| is_new_stream_ban.then_some(true)) {
             Some(covers_recordings) => StreamBanCommand::BanStream {
                 stream: target.stream,
                 until,

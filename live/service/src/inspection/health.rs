@@ -173,7 +173,7 @@ impl Inspector {
         let question = Question::Health(name);
         let answer = self.nodes.ask::<Option<OriginHealth>>(node, &question, ANSWERS_WITHIN).await;
         let answer = answer.ok_or_else(|| {
-            let message = format!("the stream's node {} does not answer, or is too old", node.0);
+            let message = format!("the stream's node {} does not answer", node.0);
             NodeError::new(ErrorCode::StreamNotReady, message)
         })?;
         Ok((node, answer.ok_or_else(unpublished)?))

@@ -1,13 +1,12 @@
 //! HTTP endpoints for stream pulls, authorized like those for recordings.
 
 use axum::{
-    extract::{FromRef, FromRequest as _, Path, State, rejection::PathRejection},
+    extract::{FromRef, State},
     http::StatusCode,
 };
-use bytes::Bytes;
 use platform_http::{
     Authenticator, Caller, Error,
-    endpoint::{ApiRequest, Content, Endpoint, Endpoints, Right, Unread},
+    endpoint::{ApiRequest, Content, Endpoint, Endpoints, PathParameters, Right, Unread},
 };
 use proto::error::ErrorCode;
 use rooms_signal::node_api::NodeError;
@@ -15,7 +14,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{Pulls, StartResult};
-use crate::request::{Refusal, check_stream_name, read_body};
+use crate::request::{check_stream_name, read_body, receive_body};
 
 /// A path or a body that cannot be read is refused before the right.
 const BACK_END: Right<Caller> =
@@ -65,9 +64,9 @@ pub(crate) fn endpoints(pulls: Pulls, auth: Authenticator) -> Endpoints<()> {
 async fn begin(
     State(Api { pulls, auth }): State<Api>,
     request: ApiRequest<Caller, Unread>,
-) -> Result<StatusCode, Refusal> {
+) -> Result<StatusCode, Error> {
     let caller = request.caller.clone();
-    let body = Bytes::from_request(request.into_http(), &()).await?;
+    let body = receive_body(request.into_http()).await?;
     caller.require_record_all()?;
     let PullSpec { stream, source } = read_body(&body)?;
     check_stream_name(&stream)?;
@@ -78,17 +77,16 @@ async fn begin(
         StartResult::Unchanged => Ok(StatusCode::OK),
         StartResult::Conflict => {
             let message = "the stream is pulled from another source: stop that pull first";
-            Err(Error::from(NodeError::new(ErrorCode::StreamBusy, message)).into())
+            Err(NodeError::new(ErrorCode::StreamBusy, message).into())
         }
     }
 }
 
 async fn end(
     State(Api { pulls, .. }): State<Api>,
-    stream: Result<Path<String>, PathRejection>,
+    PathParameters(stream): PathParameters<String>,
     request: ApiRequest<Caller, Unread>,
-) -> Result<StatusCode, Refusal> {
-    let Path(stream) = stream?;
+) -> Result<StatusCode, Error> {
     request.caller.require_record_all()?;
-    if pulls.end(&stream).await? { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound.into()) }
+    if pulls.end(&stream).await? { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound) }
 }

@@ -44,20 +44,20 @@ use self::{
     worker::{PullJob, PullWorker},
 };
 use crate::{
-    saved_jobs::{self, SavedJobs},
+    saved_jobs,
     start_error::{StartError, doing},
 };
 
-/// The file that holds the URLs without `Rule::Jobs`.
+/// A file of URLs by stream, which is imported into the log and then removed.
 const FILE: &str = "pulls.json";
 const READING: &str = "reading pulls.json";
 const PRIVATE_SOURCE: &str = "source resolves to the node's machine or a private network; \
                               live.pull_private_networks allows it";
 
-/// The pulls of the cluster; without `Rule::Jobs`, of this node. Cheap to clone.
+/// The pulls of the cluster. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Pulls {
-    jobs: Arc<SavedJobs<String>>,
+    jobs: JobQueue,
     worker: Arc<PullWorker>,
     per_node_max: usize,
     /// Starts and ends the pulls that have a time.
@@ -90,7 +90,7 @@ impl Pulls {
         mp4: Mp4Demuxers,
     ) -> Result<Self, StartError> {
         let (file, keys) = (data.join(FILE), SealingKeys::derive(secrets));
-        let mut kept = Vec::new();
+        let mut saved = Vec::new();
         for (stream, url) in saved_jobs::read::<String>(&file).map_err(doing(READING))? {
             if let Err(fault) = url.parse::<PullUrl>() {
                 tracing::error!(%stream, fault, "saved pull is invalid; dropped");
@@ -99,14 +99,11 @@ impl Pulls {
             let sealed = secrets.keys().find_map(|api_key| keys.seal(api_key, &stream, &url));
             let sealed = sealed.ok_or_else(|| io::Error::other("pulls need an API key"));
             let sealed = sealed.map_err(doing(READING))?;
-            kept.push(jobs::create::<PullJob>(&stream, &sealed, JobPolicy::default()));
+            saved.push((stream, sealed));
         }
         let worker =
             Arc::new(PullWorker::new(registry.clone(), keys, allows_private, per_node_max, mp4));
-        let (queue, opener) =
-            (JobQueue::start(log, Arc::clone(&worker), &kept), Arc::clone(&worker));
-        let jobs =
-            SavedJobs::new(queue, file, Box::new(move |job| Some(opener.source_of(job)?.url)));
+        let jobs = JobQueue::start_with_import(log, Arc::clone(&worker), file, saved);
         Ok(Self { scheduler: timed::start(log, &jobs), jobs, worker, per_node_max })
     }
 
@@ -116,12 +113,12 @@ impl Pulls {
         earlier: &[(String, String)],
     ) {
         self.worker.keys.rotate(secrets, earlier);
-        self.jobs.queue.runner().wake();
+        self.jobs.runner().wake();
     }
 
     pub(crate) fn allow_private_networks(&self, allows_private: bool) {
         self.worker.allows_private.set(allows_private);
-        self.jobs.queue.runner().wake();
+        self.jobs.runner().wake();
     }
 
     /// The pulls, each with the node that runs it.
@@ -130,7 +127,7 @@ impl Pulls {
             let holder = job.lease().map(|lease| lease.node);
             (job.id.name.as_str().into(), holder, self.worker.describe(job))
         };
-        self.jobs.queue.jobs().iter().map(listed).collect()
+        self.jobs.jobs().iter().map(listed).collect()
     }
 
     /// Reads the URL of a source, and checks that it may be pulled.
@@ -144,7 +141,7 @@ impl Pulls {
 
     /// Releases this node's pulls to other nodes.
     pub(crate) async fn stop(&self) {
-        let runner = self.jobs.queue.runner();
+        let runner = self.jobs.runner();
         tokio::join!(runner.stop(), self.scheduler.stop());
     }
 
@@ -155,18 +152,23 @@ impl Pulls {
         stream: &str,
         source: &PullUrl,
     ) -> Result<StartResult, Error> {
-        let reserved = timed::waiting(&self.jobs.queue.log());
-        self.jobs.check_capacity(stream, "live.pulls_max", self.per_node_max, reserved)?;
+        let reserved = timed::waiting(&self.jobs.log());
+        saved_jobs::check_capacity(
+            &self.jobs,
+            stream,
+            "live.pulls_max",
+            self.per_node_max,
+            reserved,
+        )?;
         let sealed = self.worker.keys.seal(api_key, stream, &source.url).ok_or(Error::Internal)?;
-        let policy =
-            JobPolicy { prefer: Some(self.jobs.queue.log().node()), ..JobPolicy::default() };
+        let policy = JobPolicy { prefer: Some(self.jobs.log().node()), ..JobPolicy::default() };
         let is_orphan = |job: Job| {
             let is_retired = |spec| self.worker.keys.is_retired(stream, &spec);
             (job.lease().is_none() && self.worker.source_of(&job).is_none())
                 || job.spec::<PullJob>().is_some_and(is_retired)
-                || self.jobs.queue.log().state().withdrawn_keys.has_paused_job(&job.id)
+                || self.jobs.log().state().withdrawn_keys.has_paused_job(&job.id)
         };
-        if self.jobs.queue.job(stream).is_some_and(is_orphan) {
+        if self.jobs.job(stream).is_some_and(is_orphan) {
             // Its secret was rotated away, or its API key is withdrawn.
             self.jobs
                 .submit_for(provenance, &jobs::put::<PullJob>(stream, &sealed, policy))

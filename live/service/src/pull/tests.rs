@@ -9,7 +9,7 @@ use live_core::{
 use live_origin::{Hls, StreamRegistry, hls, http, registry, rtmp};
 use platform_http::Provenance;
 use platform_log::{LogClient, jobs::Worker as _};
-use proto::{level::Level, time::LogTime};
+use proto::time::LogTime;
 use rooms_signal::streams::PullState;
 use tokio::net::TcpListener;
 
@@ -151,22 +151,13 @@ async fn a_source_that_breaks_off_is_told_with_its_reason_and_fetched_again() {
 }
 
 #[tokio::test]
-async fn a_pull_is_in_its_file_at_level_0_and_sealed_in_the_log_after_the_raise() {
+async fn a_pull_in_a_file_is_imported_into_the_log_and_sealed() {
     let (server, data) = (Server::new().await, tempfile::tempdir().unwrap());
-    let ((memory, log), file) = (memory_log(), data.path().join("pulls.json"));
+    let ((_memory, log), file) = (memory_log(), data.path().join("pulls.json"));
     let (_sending, url) = (send(&server.registry, "password"), server.url("password"));
-    // The first process never sees the raise.
-    let (first_memory, first_log) = memory_log();
-    [&memory, &first_memory].iter().for_each(|memory| memory.set_level(Level::BASE));
-    let (first, _) = open(&first_log, data.path(), "secret", true);
-    begin(&first, &url).await;
-    first.stop().await;
-    assert_eq!(fs::read_to_string(&file).unwrap(), format!(r#"{{"show":"{url}"}}"#));
+    fs::write(&file, format!(r#"{{"show":"{url}"}}"#)).unwrap();
 
     let (pulls, _) = open(&log, data.path(), "secret", true);
-    is_live(&pulls).await;
-    assert_eq!(log.state().jobs.all().count(), 0);
-    memory.set_level(Level::JOBS);
     until("the file is removed", || !file.exists()).await;
     is_live(&pulls).await;
     let row = postcard::to_vec(log.state().jobs.all().next().unwrap()).unwrap();
@@ -194,7 +185,7 @@ async fn a_pull_of_another_secret_is_not_claimed_until_it_is_started_again() {
     first.stop().await;
     let (pulls, _) = open(&log, data.path(), "rotated", true);
     fails(&pulls, "API key shop").await;
-    let spec = pulls.jobs.queue.job("show").unwrap().spec::<super::PullJob>().unwrap();
+    let spec = pulls.jobs.job("show").unwrap().spec::<super::PullJob>().unwrap();
     assert!(!pulls.worker.can_run("show", &spec));
     assert_eq!(begin(&pulls, &server.url("show")).await, StartResult::Started);
     is_live(&pulls).await;

@@ -9,7 +9,7 @@ use std::{sync::Arc, time::Duration};
 use platform_http::{Error, Provenance};
 use platform_log::{
     LogClient,
-    jobs::{Attempt, AttemptEnd, Runner, Worker},
+    jobs::{Attempt, AttemptEnd, JobQueue, Runner, Worker},
 };
 use proto::{
     error::{ErrorCode, NodeError},
@@ -25,10 +25,7 @@ use state_machine::{
 use tokio::time::sleep;
 
 use super::{PullUrl, Pulls, seal::Sealed, worker::PullJob};
-use crate::{
-    saved_jobs::SavedJobs,
-    timed::{self, TimedTask},
-};
+use crate::timed::{self, TimedTask};
 
 /// How often a task compares its pull with the clock, and so how late it may begin or end.
 const SETTLE_EVERY: Duration = Duration::from_secs(1);
@@ -152,7 +149,7 @@ impl TimedPulls {
         let url = url.and_then(|url| url.parse::<PullUrl>().ok());
 
         let is_own = |job: &Job| job.spec::<PullJob>().is_some_and(|pulled| task.owns(&pulled));
-        let state = jobs.queue.job(stream).filter(is_own).map(|job| worker.describe(&job).state);
+        let state = jobs.job(stream).filter(is_own).map(|job| worker.describe(&job).state);
         TimedPullStatus {
             source: url.map_or_else(|| "***".to_owned(), |url| url.to_string()),
             is_live: state == Some(PullState::Live),
@@ -181,7 +178,7 @@ impl TimedPulls {
         if is_known {
             return Ok(());
         }
-        let count = self.pulls.jobs.queue.count() + waiting(&self.log);
+        let count = self.pulls.jobs.count() + waiting(&self.log);
         timed::check_capacity(&self.log, count, "live.pulls_max", self.pulls.per_node_max)
     }
 }
@@ -194,18 +191,18 @@ pub(super) fn waiting(log: &LogClient) -> usize {
 }
 
 /// Starts running the tasks of the cluster.
-pub(super) fn start(log: &LogClient, pulls: &Arc<SavedJobs<String>>) -> Runner {
-    Runner::start(log, Arc::new(Scheduler { pulls: Arc::clone(pulls) }))
+pub(super) fn start(log: &LogClient, pulls: &JobQueue) -> Runner {
+    Runner::start(log, Arc::new(Scheduler { pulls: pulls.clone() }))
 }
 
 struct Scheduler {
-    pulls: Arc<SavedJobs<String>>,
+    pulls: JobQueue,
 }
 
 impl Scheduler {
     /// The source from which a stream is pulled.
     fn pulled(&self, stream: &StreamName) -> Option<Sealed> {
-        self.pulls.queue.job(stream.as_str())?.spec::<PullJob>()
+        self.pulls.job(stream.as_str())?.spec::<PullJob>()
     }
 
     /// Makes or removes the pull of a task, and returns whether the task is over. It reads the task

@@ -11,7 +11,7 @@ use platform_log::{
     LogClient,
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
-use proto::{id::StreamName, level::Rule};
+use proto::id::StreamName;
 use state_machine::jobs::{self, Job, JobId, JobKind, JobPolicy, Jobs};
 use tokio::time::sleep;
 
@@ -61,7 +61,6 @@ impl JobHolder {
     }
 
     async fn make_jobs(self: Arc<Self>) {
-        self.log.until_rule(Rule::AutoRecordingJobs).await;
         let mut decision = self.decision.clone();
         let mut changes = self.registry.changes();
         let prefer = Some(self.log.node());

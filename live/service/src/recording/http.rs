@@ -4,14 +4,10 @@ use std::sync::Arc;
 
 use axum::{
     Json,
-    extract::{
-        FromRef, FromRequest as _, Path, Query, State,
-        rejection::{PathRejection, QueryRejection},
-    },
+    extract::{FromRef, Query, State},
     http::{StatusCode, request::Parts},
     response::Response,
 };
-use bytes::Bytes;
 use live_core::record::is_name;
 use live_origin::{
     Error as FileError,
@@ -19,9 +15,14 @@ use live_origin::{
 };
 use platform_http::{
     Authenticator, Caller, Error,
-    endpoint::{ApiRequest, Content, Created, Endpoint, Endpoints, OperationSpec, Unread},
+    endpoint::{
+        ApiRequest, Content, Created, Endpoint, Endpoints, OperationSpec, PathParameters, Unread,
+    },
 };
-use proto::{error::ErrorCode, id::StreamName};
+use proto::{
+    error::{ErrorCode, NodeError},
+    id::StreamName,
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -31,7 +32,7 @@ use super::{
     joins::{JoinFault, Joins, PendingJoin},
     spec::RecordingSpec,
 };
-use crate::request::{Refusal, check_stream_name, read_body};
+use crate::request::{Refusal, check_stream_name, read_body, receive_body};
 
 /// Most recordings that are joined into one.
 const JOINED_MAX: usize = 100;
@@ -100,9 +101,6 @@ const CANCEL_JOIN: Endpoint<Caller> =
     Endpoint::delete("/v1/recordings/join/{id}", Caller::RECORD_ALL, "Cancels a join.")
         .names_in_handler()
         .errors(&[ErrorCode::NotFound]);
-
-/// It is read after the right is checked.
-type Name = Result<Path<String>, PathRejection>;
 
 /// The state of the endpoints.
 #[derive(Clone)]
@@ -182,38 +180,38 @@ async fn running(
 
 async fn start(
     State(RecordingApi { jobs, .. }): State<RecordingApi>,
-    stream: Name,
+    PathParameters(stream): PathParameters<String>,
     request: ApiRequest<Caller, Unread>,
-) -> Result<StatusCode, Refusal> {
-    let Path(stream) = stream?;
-    let body = Bytes::from_request(request.into_http(), &()).await?;
+) -> Result<StatusCode, Error> {
+    let body = receive_body(request.into_http()).await?;
     check_stream_name(&stream)?;
     let spec: Option<RecordingSpec> = if body.is_empty() { None } else { Some(read_body(&body)?) };
     if let Some(fault) = spec.as_ref().and_then(RecordingSpec::fault) {
-        return Err(Error::Malformed(fault).into());
+        return Err(Error::Malformed(fault));
     }
     let screenshots = spec.as_ref().and_then(RecordingSpec::screenshots_every);
     if screenshots.is_some() && !jobs.thumbnailer.has_worker() {
-        return Err(Error::from(ErrorCode::LiveDisabled).into());
+        return Err(ErrorCode::LiveDisabled.into());
     }
     Ok(if jobs.begin(&stream, spec).await? { StatusCode::CREATED } else { StatusCode::OK })
 }
 
 async fn stop(
     State(RecordingApi { jobs, .. }): State<RecordingApi>,
-    stream: Name,
+    PathParameters(stream): PathParameters<String>,
     _: ApiRequest<Caller, Unread>,
-) -> Result<StatusCode, Refusal> {
-    let Path(stream) = stream?;
-    if jobs.end(&stream).await? { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound.into()) }
+) -> Result<StatusCode, Error> {
+    if jobs.end(&stream).await? { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound) }
 }
 
 async fn list(
     State(api): State<RecordingApi>,
-    query: Result<Query<ListQuery>, QueryRejection>,
     request: ApiRequest<Caller, Unread>,
 ) -> Result<Json<PageJson>, Refusal> {
-    let Query(query) = query?;
+    let Query(query) =
+        Query::<ListQuery>::try_from_uri(&request.parts.uri).map_err(|rejection| {
+            Error::from(NodeError::new(ErrorCode::MalformedRequest, rejection.body_text()))
+        })?;
     Ok(Json(match &request.caller.application {
         Some(application) => api.recordings.page_of(application, query).await?,
         None => api.recordings.page(query).await?,
@@ -222,20 +220,18 @@ async fn list(
 
 async fn download(
     State(api): State<RecordingApi>,
-    name: Name,
+    PathParameters(name): PathParameters<String>,
     request: ApiRequest<Caller, Unread>,
 ) -> Result<Response, Refusal> {
-    let Path(name) = name?;
     request.caller.reach().require(&name)?;
     Ok(api.recordings.download(&name, &request.parts.headers).await?)
 }
 
 async fn delete(
     State(api): State<RecordingApi>,
-    name: Name,
+    PathParameters(name): PathParameters<String>,
     request: ApiRequest<Caller, Unread>,
 ) -> Result<StatusCode, Refusal> {
-    let Path(name) = name?;
     request.caller.reach().require(&name)?;
     api.recordings.delete(&name).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -246,7 +242,7 @@ async fn join(
     request: ApiRequest<Caller, Unread>,
 ) -> Result<Created<Json<FileJson>>, Refusal> {
     let reach = request.caller.reach();
-    let body = Bytes::from_request(request.into_http(), &()).await?;
+    let body = receive_body(request.into_http()).await?;
     let Join { recordings, name } = read_join(&body)?;
     recordings.iter().chain([&name]).try_for_each(|name| reach.require(name))?;
 
@@ -287,13 +283,12 @@ async fn pending_joins(
 
 async fn cancel_join(
     State(RecordingApi { joins, .. }): State<RecordingApi>,
-    id: Name,
+    PathParameters(id): PathParameters<String>,
     request: ApiRequest<Caller, Unread>,
-) -> Result<StatusCode, Refusal> {
-    let Path(id) = id?;
+) -> Result<StatusCode, Error> {
     let is_own = |join: &PendingJoin| join.id == id && request.caller.reaches(&join.name);
     if request.caller.application.is_some() && !joins.pending().iter().any(is_own) {
-        return Err(Error::NotFound.into());
+        return Err(Error::NotFound);
     }
-    if joins.cancel(&id).await? { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound.into()) }
+    if joins.cancel(&id).await? { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound) }
 }

@@ -43,14 +43,14 @@ use super::{
 };
 use crate::{
     automatic_outputs::{Decision, STORE_IS_FULL},
-    saved_jobs::{self, SavedJobs},
+    saved_jobs,
 };
 
 /// How long the request that ends a recording waits for its file to get a second copy.
 const STORED_WITHIN: Duration = Duration::from_secs(10);
 /// How often recorders are held against `stored_bytes`, whose meter has no event.
 const CHECK_QUOTAS_EVERY: Duration = Duration::from_secs(10);
-/// The file that holds the specs without `Rule::Jobs`.
+/// A file of specs by stream, which is imported into the log and then removed.
 const FILE: &str = "recording.json";
 
 /// A recording on request. It is named as its stream.
@@ -90,11 +90,10 @@ struct Recorder {
     _screenshots: Option<ThumbnailJob>,
 }
 
-/// The recordings on request of the cluster; without `Rule::Jobs`, of this node.
+/// The recordings on request of the cluster.
 pub(crate) struct RecordingJobs {
-    jobs: Arc<SavedJobs<RecordingSpec>>,
+    jobs: JobQueue,
     pub(super) per_node_max: usize,
-    /// The cluster's log, whatever its level.
     log: LogClient,
     /// The streams that this node records without a request.
     automatic: Decision,
@@ -123,12 +122,9 @@ impl RecordingJobs {
         automatic: Decision,
     ) -> io::Result<Arc<Self>> {
         let file = data.join(FILE);
-        let kept: Vec<_> = saved_jobs::read(&file)?
-            .iter()
-            .map(|(stream, spec)| jobs::create::<RecordingJob>(stream, spec, JobPolicy::default()))
-            .collect();
-        let queue = JobQueue::start(log, Arc::new(OriginLease(registry.clone())), &kept);
-        let jobs = SavedJobs::new(queue, file, Box::new(Job::spec::<RecordingJob>));
+        let saved = saved_jobs::read::<RecordingSpec>(&file)?.into_iter().collect();
+        let lease = Arc::new(OriginLease(registry.clone()));
+        let jobs = JobQueue::start_with_import(log, lease, file, saved);
         let this = Arc::new(Self {
             jobs,
             per_node_max,
@@ -156,7 +152,13 @@ impl RecordingJobs {
             self.log.permit(stream, Demand::Storage)?;
         }
         let reserved = timed::count(&self.log);
-        self.jobs.check_capacity(stream, "live.recorded_max", self.per_node_max, reserved)?;
+        saved_jobs::check_capacity(
+            &self.jobs,
+            stream,
+            "live.recorded_max",
+            self.per_node_max,
+            reserved,
+        )?;
         let policy = JobPolicy::default();
         let command = match spec {
             Some(spec) => jobs::put::<RecordingJob>(stream, &spec, policy),
@@ -195,26 +197,26 @@ impl RecordingJobs {
 
     /// The job of a stream that is recorded by a request, a rule or an answer.
     pub(super) fn untimed(&self, stream: &str) -> Option<Job> {
-        self.jobs.queue.job(stream).or_else(|| automatic::job(&self.log, stream))
+        self.jobs.job(stream).or_else(|| automatic::job(&self.log, stream))
     }
 
     /// The number of streams that are recorded by a request.
     pub(super) fn request_count(&self) -> usize {
-        self.jobs.queue.count()
+        self.jobs.count()
     }
 
     /// Whether this node records a stream while it is published here.
     pub(crate) fn records(&self, stream: &StreamName) -> bool {
         let is_automatic = self.automatic.borrow().get(stream).is_some_and(|it| it.record);
         let is_timed = || timed::job(&self.log, stream.as_str()).is_some();
-        is_automatic || self.jobs.queue.job(stream.as_str()).is_some() || is_timed()
+        is_automatic || self.jobs.job(stream.as_str()).is_some() || is_timed()
     }
 
     /// What is recorded.
     pub(super) fn streams(&self) -> Vec<StreamName> {
         let state = self.log.state();
         let automatic = state.jobs.of_kind(AutomaticRecordingJob::KIND);
-        let mut jobs = self.jobs.queue.jobs();
+        let mut jobs = self.jobs.jobs();
         jobs.extend(automatic.filter(|job| !job.is_finished()).cloned());
 
         let mut streams: BTreeSet<StreamName> =
@@ -225,16 +227,15 @@ impl RecordingJobs {
 
     /// Releases this node's leases.
     pub(crate) async fn stop(&self) {
-        let runner = self.jobs.queue.runner();
+        let runner = self.jobs.runner();
         tokio::join!(runner.stop(), self.automatic_runner.stop(), self.timed_runner.stop());
     }
 
-    /// Follows the jobs, in whichever log holds them.
+    /// Keeps the recorders in line with the jobs.
     async fn follow(self: Arc<Self>) {
-        let mut is_replicated = self.jobs.queue.is_replicated();
         let mut automatic = self.automatic.clone();
         loop {
-            let mut updates = self.jobs.queue.log().subscribe::<Jobs>();
+            let mut updates = self.log.subscribe::<Jobs>();
             // Before the recorders are made, so that no time passes unnoticed in between.
             let next_time = timed::next_change(&self.log);
             self.reconcile().await;
@@ -242,7 +243,6 @@ impl RecordingJobs {
                 () = next_time => {}
                 () = sleep(CHECK_QUOTAS_EVERY) => {}
                 _ = updates.next() => {}
-                Ok(()) = is_replicated.changed() => {}
                 Ok(()) = automatic.changed() => {}
             }
         }
@@ -292,7 +292,7 @@ impl RecordingJobs {
         for (stream, _) in self.automatic.borrow().iter().filter(|(_, outputs)| outputs.record) {
             specs.insert(stream.clone(), RecordingSpec::default());
         }
-        for job in self.jobs.queue.jobs() {
+        for job in self.jobs.jobs() {
             if let Some(spec) = job.spec::<RecordingJob>() {
                 specs.insert(job.id.name.into(), spec);
             }

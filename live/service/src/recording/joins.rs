@@ -116,7 +116,7 @@ impl Worker for JoinWorker {
     }
 }
 
-/// The joins of the cluster; without `Rule::Jobs`, of this process. Cheap to clone.
+/// The joins of the cluster. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Joins {
     queue: JobQueue,
@@ -126,7 +126,7 @@ pub(crate) struct Joins {
 impl Joins {
     pub(crate) fn start(log: &LogClient, recordings: &Recordings) -> Self {
         let worker = Arc::new(JoinWorker { recordings: recordings.clone(), node: log.node() });
-        Self { queue: JobQueue::start(log, worker, &[]), recordings: recordings.clone() }
+        Self { queue: JobQueue::start(log, worker), recordings: recordings.clone() }
     }
 
     /// Interrupts this node's joins, and leaves them to another node or the next start.
@@ -213,17 +213,13 @@ impl Joins {
 
     /// Waits until a job is as wanted; `None`: it is gone.
     async fn until(&self, id: &str, is: fn(&Job) -> bool) -> Option<Job> {
-        let mut is_replicated = self.queue.is_replicated();
         loop {
             let mut updates = self.queue.log().subscribe::<Jobs>();
             let job = self.queue.job(id)?;
             if is(&job) {
                 return Some(job);
             }
-            tokio::select! {
-                _ = updates.next() => {}
-                Ok(()) = is_replicated.changed() => {}
-            }
+            updates.next().await;
         }
     }
 }

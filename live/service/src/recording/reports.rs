@@ -7,7 +7,6 @@ use live_origin::record::Event;
 use platform_log::LogClient;
 use proto::{
     egress::{EgressCommand, File, command::EgressAction},
-    level::Rule,
     recorded_file::{RecordedFile, RecordingSource},
 };
 use rooms_webhooks::{WebhookKind, Webhooks};
@@ -112,12 +111,10 @@ impl Listeners {
         self.tell_egress(&recorded.source, EgressAction::File { was, file });
     }
 
-    /// Notes in an egress's result that its recording breaks off. Older nodes would list a file.
+    /// Notes in an egress's result that its recording breaks off.
     fn note_gap(&self, source: &RecordingSource, cause: String) {
-        if self.log.level().has(Rule::RecordingGaps) {
-            let file = Box::new(File::gap(mint::file_id(), self.log.now(), cause));
-            self.tell_egress(source, EgressAction::File { was: file.name.clone(), file });
-        }
+        let file = Box::new(File::gap(mint::file_id(), self.log.now(), cause));
+        self.tell_egress(source, EgressAction::File { was: file.name.clone(), file });
     }
 
     fn tell_egress(&self, source: &RecordingSource, action: EgressAction) {

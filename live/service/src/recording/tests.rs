@@ -8,7 +8,7 @@ use live_origin::{
     record::{Config, Event, Recordings},
 };
 use platform_log::LogClient;
-use proto::{level::Level, recorded_file::RecordedFile};
+use proto::recorded_file::RecordedFile;
 use tempfile::TempDir;
 use tokio::sync::{mpsc, watch};
 
@@ -18,7 +18,7 @@ use crate::{
     testing::{memory_log, new_registry, send, until, within},
 };
 
-/// `recording.json` as level 0 has it.
+/// `recording.json` as old data folders have it.
 const SAVED: &str = concat!(
     r#"{"show":{"audioOnly":true,"fileMinutes":5,"inputName":"","names":"","#,
     r#""screenshots":{"everySeconds":2}}}"#
@@ -69,18 +69,12 @@ impl Node {
 }
 
 #[tokio::test]
-async fn a_saved_recording_moves_into_the_log_without_a_cut() {
-    let (memory, log) = memory_log();
-    memory.set_level(Level::BASE);
+async fn a_saved_recording_is_imported_into_the_log() {
+    let (_memory, log) = memory_log();
     let mut node = Node::start(&log, SAVED).await;
     let file = node.data.path().join("recording.json");
-    assert!(node.jobs.begin("other", None).await.unwrap());
-    assert!(fs::read_to_string(&file).unwrap().contains("other"));
-    assert!(node.jobs.end("other").await.unwrap());
-    assert_eq!(fs::read_to_string(&file).unwrap(), SAVED);
-    node.publish().await;
-    memory.set_level(Level::JOBS);
     until("the file is removed", || !file.exists()).await;
+    node.publish().await;
     until("it is leased", || log.state().jobs.all().any(|job| job.lease().is_some())).await;
     assert_eq!(node.finish().await.source.stream, Some("show".into()));
 }

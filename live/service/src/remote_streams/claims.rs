@@ -25,7 +25,7 @@ const QUESTIONS_MAX: usize = 32;
 /// The streams that each linked node announces.
 pub(super) type Announcements = BTreeMap<NodeId, Vec<StreamName>>;
 
-/// Asks other nodes. Those of older programs do not answer.
+/// Asks other nodes.
 pub(super) struct ClaimClient(pub(super) Mesh);
 
 impl RemotePublishers for ClaimClient {

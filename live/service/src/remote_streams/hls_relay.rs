@@ -13,8 +13,6 @@ use tokio::{sync::Semaphore, time::timeout};
 
 /// Most requests to other nodes at once; further ones wait. A low-latency stream holds about two.
 const REQUESTS_MAX: usize = 3_500;
-/// The same while the cluster may have nodes of release 0.2: half the streams of their links.
-const RELEASED_REQUESTS_MAX: usize = 512;
 /// Longer than an origin lets any request wait.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 
@@ -26,12 +24,7 @@ pub(super) struct HlsClient {
 
 impl HlsClient {
     pub(super) fn new(mesh: Mesh) -> Self {
-        Self { mesh, requests: Semaphore::new(RELEASED_REQUESTS_MAX) }
-    }
-
-    /// Allows [`REQUESTS_MAX`] from now on. Call it once.
-    pub(super) fn raise_limit(&self) {
-        self.requests.add_permits(REQUESTS_MAX - RELEASED_REQUESTS_MAX);
+        Self { mesh, requests: Semaphore::new(REQUESTS_MAX) }
     }
 }
 

@@ -39,8 +39,6 @@ const LIVE: Channel = Channel::LiveStreams;
 /// Most streams pulled from other nodes. All may be on one link, together with the requests for
 /// HLS, and quinn holds back up to an eighth of a link's streams.
 const COPIES_MAX: usize = 8_000;
-/// The same while the cluster may have nodes of release 0.2, whose links carry 1024 streams.
-const RELEASED_COPIES_MAX: usize = 500;
 /// So many pulls begin at once, and the next ones after this pause: the other node drops what it
 /// cannot dispatch, and raft's streams would be among that.
 const PULL_BURST_MAX: usize = 256;
@@ -64,18 +62,12 @@ enum StreamMessage {
     /// What is new; first the newest key frame and what came since.
     Fresh(NewUnits),
     /// The stream has ended. Without this the push broke off. An [`Eviction`] follows if that was
-    /// why, as a message of its own, which nodes of 0.3.0 do not read.
+    /// why, as a message of its own.
     Ended,
 }
 
-/// Serves streams of this node to others, and those of others here. `upgraded` ends when the
-/// cluster can have no more nodes of release 0.2.
-pub(crate) fn start(
-    mesh: &Mesh,
-    registry: &StreamRegistry,
-    hls: &Hls,
-    upgraded: impl Future<Output = ()> + Send + 'static,
-) {
+/// Serves streams of this node to others, and those of others here.
+pub(crate) fn start(mesh: &Mesh, registry: &StreamRegistry, hls: &Hls) {
     let (known, announcements) = watch::channel(Announcements::new());
     spawn::task(announce(mesh.clone(), registry.clone()));
     spawn::task(receive_announcements(
@@ -91,17 +83,10 @@ pub(crate) fn start(
     mesh.answer_streams(Channel::Publishers, registry.clone(), claims::answer);
     spawn::task(claims::settle_duplicates(mesh.clone(), registry.clone(), announcements));
 
-    let hls_client = Arc::new(HlsClient::new(mesh.clone()));
-    hls.set_remote_origins(hls_client.clone());
+    hls.set_remote_origins(Arc::new(HlsClient::new(mesh.clone())));
     mesh.answer_streams(Channel::HlsRelay, hls.clone(), hls_relay::answer);
 
-    registry.set_copies_max(RELEASED_COPIES_MAX);
-    let registry = registry.clone();
-    spawn::task(async move {
-        upgraded.await;
-        registry.set_copies_max(COPIES_MAX);
-        hls_client.raise_limit();
-    });
+    registry.set_copies_max(COPIES_MAX);
 }
 
 /// Announces this node's streams to the others.

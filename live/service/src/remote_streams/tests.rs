@@ -140,7 +140,7 @@ fn a_stream_that_several_nodes_have_is_fetched_from_the_first() {
 fn node(network: &MemoryNetwork, id: NodeId) -> StreamRegistry {
     let registry = StreamRegistry::new(registry::Config::default());
     let hls = Hls::new(registry.clone(), hls::Config::default());
-    start(&Mesh::in_memory(network, id), &registry, &hls, async {});
+    start(&Mesh::in_memory(network, id), &registry, &hls);
     registry
 }
 

@@ -18,7 +18,6 @@ use platform_http::{
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::RoomName,
-    level::Rule,
     room::Device,
 };
 use rooms_control::{IngressRequest, InjectedTrack};
@@ -61,7 +60,6 @@ const JOIN: Endpoint<Anonymous> = Endpoint::post(
     ErrorCode::RoomLocked,
     ErrorCode::AwaitingAdmission,
     ErrorCode::AdmissionDenied,
-    ErrorCode::FeatureNotYet,
     ErrorCode::LiveDisabled,
 ]);
 const VIEW: Endpoint<Anonymous> = Endpoint::get(
@@ -142,8 +140,6 @@ async fn join(
     let bearer = sessions.api.authenticator.for_join().authenticate(&request.parts)?;
     bearer.require_room_join()?;
     let mutes = read_mutes(&request.fields)?;
-    // An older node would refuse a session's requests and connections instead of relaying them.
-    sessions.api.log.require_rule(Rule::MiniPrograms)?;
 
     // An owner gets as many identities as they like from their own links.
     let owner =

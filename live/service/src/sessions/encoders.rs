@@ -6,7 +6,7 @@ use std::time::Duration;
 use live_origin::{StreamRegistry, registry::PublisherSource};
 use mesh::{Channel, LinkError, Mesh, NodeStream};
 use proto::id::StreamName;
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 use state_streams::stream_sessions::{ClientName, Source};
 use tokio::time::timeout;
 
@@ -24,7 +24,6 @@ pub(super) struct Encoders {
 struct Encoder {
     source: Source,
     /// The encoding of a source leaves it out.
-    #[serde(deserialize_with = "appended")]
     client_name: Option<ClientName>,
 }
 
@@ -63,9 +62,4 @@ async fn answer(registry: StreamRegistry, mut line: NodeStream) -> Result<(), Li
     let source = registry.source_of(&name).map(to_stored);
     let encoder = source.map(|source| Encoder { client_name: source.client_name.clone(), source });
     line.send(&encoder).await
-}
-
-/// The answer of a node of 0.4.0 ends before this field.
-fn appended<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<ClientName>, D::Error> {
-    Ok(Option::deserialize(deserializer).unwrap_or_default())
 }

@@ -20,7 +20,7 @@ use live_origin::{
 };
 use mesh::Mesh;
 use platform_log::{LogClient, Subscription, Update};
-use proto::{id::StreamName, level::Rule};
+use proto::id::StreamName;
 use state_streams::stream_sessions::{
     Change, ChangeKind, EndReason, Feed, REPORT_EVERY, ReportId, StreamSessionCommand,
     StreamSessions, Vacancy, Video,
@@ -91,9 +91,6 @@ async fn run(
     encoders: Encoders,
     stop: CancellationToken,
 ) {
-    if stop.run_until_cancelled(log.until_rule(Rule::StreamSessions)).await.is_none() {
-        return;
-    }
     let Some(events) = registry.subscribe_publishers() else { return };
 
     let watching = stop.run_until_cancelled(watch_publishers(&registry, log.subscribe()));
@@ -213,9 +210,7 @@ impl SessionReporter {
         let PublisherEvent { stream, at, peak_viewers, change } = event;
         let age = if change == PublisherChange::Silent { SILENT_FOR_MAX } else { Duration::ZERO };
         let kind = match change {
-            PublisherChange::Live(status) => {
-                ChangeKind::live(self.feed_of(&stream, status).await, self.log.level())
-            }
+            PublisherChange::Live(status) => ChangeKind::live(self.feed_of(&stream, status).await),
             PublisherChange::Silent => ChangeKind::Silent,
             PublisherChange::Lost => ChangeKind::Lost(EndReason::Timeout),
             PublisherChange::Stopped => ChangeKind::Ended(EndReason::Stopped),

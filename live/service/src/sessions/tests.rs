@@ -1,7 +1,7 @@
 //! Tests of the reports of publishers, with a log in memory.
 
 use mesh::{MemoryNetwork, Mesh};
-use proto::{id::NodeId, level::Level};
+use proto::id::NodeId;
 use state_streams::stream_sessions::{Session, SessionState, session};
 
 use super::{
@@ -28,24 +28,12 @@ async fn until_live(log: &LogClient) -> Session {
 }
 
 #[tokio::test]
-async fn a_stream_from_before_the_upgrade_gets_its_session_with_the_level() {
-    let (memory, log) = memory_log();
-    memory.set_level(Level::LIBRARY);
-    let (registry, _) = start_node(&log);
-    let _sending = send_as_pull(&registry, "show");
-    registry.read_as(&"show".into()).unwrap().next().await.unwrap();
-    assert_eq!(show(&log), None);
-
-    memory.set_level(Level::STORE);
-    assert_eq!(until_live(&log).await.feed.source.unwrap().protocol, "pull");
-}
-
-#[tokio::test]
 async fn a_node_that_was_taken_for_lost_resumes_its_sessions() {
     let (_, log) = memory_log();
     let (registry, _) = start_node(&log);
     let _sending = send_as_pull(&registry, "show");
     let before = until_live(&log).await;
+    assert_eq!(before.feed.source.unwrap().protocol, "pull");
 
     log.submit::<StreamSessions>(&StreamSessionCommand::LoseNode(NodeId(1))).await.unwrap();
     assert_eq!(until_live(&log).await.id, before.id);

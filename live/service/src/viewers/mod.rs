@@ -18,10 +18,7 @@ use live_origin::{
 };
 use mesh::{Channel, Mesh, Peers};
 use platform_log::LogClient;
-use proto::{
-    id::{NodeId, StreamName},
-    level::Rule,
-};
+use proto::id::{NodeId, StreamName};
 use state_machine::usage_table::Meter;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
@@ -55,15 +52,12 @@ pub(crate) async fn count(
     let mut ticks = log.ticks(SAMPLE_EVERY);
 
     while stop.run_until_cancelled(ticks.tick()).await.is_some() {
-        // Also without the rule, or the first sample would have all bytes since the start.
         let samples = registry.sample_audiences();
         for AudienceSample { stream, bytes, .. } in &samples {
             log.count_usage(stream.as_str(), Meter::ViewerBytes, bytes.iter().sum());
         }
-        if log.level().has(Rule::ViewerCounts) {
-            announcer.announce(share_of(&samples));
-            history.add(log.now(), &samples, &registry);
-        }
+        announcer.announce(share_of(&samples));
+        history.add(log.now(), &samples, &registry);
     }
     history.finish().await;
 }

@@ -167,7 +167,7 @@ fn read_switch(
     Ok(())
 }
 
-/// Reads the `Type` of `Denoise`. A weak filter is the default, which needs no feature level.
+/// Reads the `Type` of `Denoise`. A weak filter is the default.
 fn read_strength(reader: Reader<'_>, given: &Value, own: &mut Value) -> Result<(), Failure> {
     const TABLE: Table =
         &[value("Type", "strength", Names(&[("weak", "weak"), ("strong", "strong")]))];

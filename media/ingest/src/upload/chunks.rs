@@ -33,7 +33,7 @@ const RENEWED_AFTER_PART: u32 = 16;
 enum PeerRequest {
     /// A request of tus.
     Advance { asset: String, chunk: Option<Chunk> },
-    /// That of a signed upload with limits. It needs `Rule::SignedUploads`.
+    /// That of a signed upload with limits.
     AdvanceWithin { asset: String, chunk: Option<Chunk>, limits: UploadLimits },
 }
 

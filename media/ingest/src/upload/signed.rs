@@ -19,7 +19,6 @@ use platform_auth::KeyGrant;
 use platform_http::rest::{admit_link, query_of};
 use proto::{
     error::{ErrorCode, NodeError},
-    level::Rule,
     link_keys::LinkMaker,
 };
 use schemars::JsonSchema;
@@ -90,7 +89,6 @@ async fn sign(
     State(api): State<Api>,
     request: ApiRequest<LibraryCaller, Json<NewSignedUpload>>,
 ) -> Result<Created<Json<SignedUpload>>, Error> {
-    api.context.log.require_rule(Rule::SignedUploads)?;
     let ids = request.new_asset_ids()?;
     let id = api.library.choose_id(ids).await?;
     let NewSignedUpload { asset, bytes_max, kind, seconds } =
@@ -154,9 +152,6 @@ impl Service {
     /// continues that upload, and begins no other.
     pub(super) async fn location(&self, caller: &LibraryCaller, id: &str) -> Result<String, Error> {
         let location = caller.location(&format!("{ALL}/{id}"));
-        if !self.context.log.level().has(Rule::SignedUploads) {
-            return Ok(location);
-        }
 
         let created_at = self.library.record(id).await?.asset.created_at;
         let grant = UploadGrant {

@@ -13,10 +13,7 @@ use media_api::{
     Upload, id,
 };
 use media_model::asset::{AssetFile, FileRole};
-use proto::{
-    error::{ErrorCode, NodeError},
-    level::Rule,
-};
+use proto::error::{ErrorCode, NodeError};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use storage_formats::MediaType;
@@ -125,7 +122,7 @@ async fn delete(
         return Err(NodeError::new(ErrorCode::StillInUse, message).into());
     }
     let lost = versions::lost_with(&record.descriptions(), &doomed.file);
-    if !lost.is_empty() && library.context.log.level().has(Rule::Publications) {
+    if !lost.is_empty() {
         let advice = format!("make new renditions, or end them by DELETE /v1/assets/{id}/played");
         let message = format!("viewers would get the video without its {lost}; {advice}");
         return Err(NodeError::new(ErrorCode::StillInUse, message).into());

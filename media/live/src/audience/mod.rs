@@ -20,7 +20,6 @@ use proto::{
     egress::Egress,
     id::{RoomName, StreamName},
     im::live_chat::LiveChatId,
-    level::Rule,
     recorded_file::RecordedFile,
 };
 use serde::{Deserialize, Serialize};
@@ -161,9 +160,6 @@ impl Audience {
     }
 
     fn share(&self, message: Message) {
-        if !self.context.log.level().has(Rule::AudienceTimelines) {
-            return;
-        }
         // Names and numbers can always be written.
         let Ok(bytes) = postcard::to_vec(&message).map(Bytes::from) else { return };
 

@@ -12,7 +12,6 @@ use media_library::Library;
 use media_sandbox::Sandbox;
 use platform_http::Provenance;
 use platform_log::jobs::Runner;
-use proto::{error::NodeError, level::Rule};
 use state_machine::jobs::{self, Job, JobId, JobPolicy, Jobs};
 
 use super::{
@@ -72,7 +71,7 @@ impl Failovers {
             return Err(Error::field("stream", "a name has letters, digits, _, - and ."));
         }
         settings.check().map_err(invalid)?;
-        self.catch_up().await?;
+        self.context.log.linearizable().await?;
         if let Some(source) = &settings.slate {
             self.slates.check(&scope, source, self.context.log.reachable().len() <= 1).await?;
         }
@@ -86,7 +85,7 @@ impl Failovers {
 
     /// What is stored of a stream's failover, or the defaults if it has none.
     pub(super) async fn spec(&self, stream: &str) -> Result<Spec, Error> {
-        self.catch_up().await?;
+        self.context.log.linearizable().await?;
         let state = self.context.log.state();
         match state.jobs.get(&JobId::of::<FailoverJob>(stream)) {
             Some(job) => Spec::of(job).ok_or(Error::Internal),
@@ -95,7 +94,7 @@ impl Failovers {
     }
 
     pub(super) async fn read(&self, stream: &str) -> Result<Failover, Error> {
-        self.catch_up().await?;
+        self.context.log.linearizable().await?;
         self.find(stream)
     }
 
@@ -104,14 +103,6 @@ impl Failovers {
         self.context.submit::<Jobs>(&jobs::remove::<FailoverJob>(stream)).await?;
         self.switchers.reload();
         Ok(failover)
-    }
-
-    /// Waits until this node knows what any node has acknowledged.
-    async fn catch_up(&self) -> Result<(), NodeError> {
-        // The node of an older program would let an encoder take the switcher's name.
-        let log = &self.context.log;
-        log.require_rule(Rule::StreamFailover)?;
-        log.linearizable().await
     }
 
     fn find(&self, stream: &str) -> Result<Failover, Error> {

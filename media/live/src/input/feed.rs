@@ -26,9 +26,6 @@ use crate::{
     task::node,
 };
 
-/// The released target, which filters and searches of logs name.
-const LOG_TARGET: &str = "media_live::feed";
-
 /// Opens fragmented MP4 on standard input with its own times, and within bounds.
 pub(crate) const INPUT: &str = "-copyts -protocol_whitelist pipe -max_pixels 35651584 \
     -analyzeduration 500000 -f mov -i pipe:0";
@@ -126,7 +123,7 @@ impl Inputs {
             return Err(fault);
         }
         // No finding: the task shows its fault.
-        tracing::warn!(target: LOG_TARGET, %fault, "the worker of a live task failed; restarting");
+        tracing::warn!(%fault, "the worker of a live task failed; restarting");
         self.needs_restart.store(self.next.is_none(), Ordering::Relaxed);
         Ok(())
     }

@@ -23,7 +23,6 @@ use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
-    level::Rule,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -303,10 +302,8 @@ impl Clips {
             permit,
         }];
         changes.extend(files.into_iter().chain(reactions).chain(block));
-        if self.context.log.level().has(Rule::Publications) {
-            let change = PublicationChange::Record(String::new());
-            changes.push(Change::Publication { asset: asset.into(), change });
-        }
+        let change = PublicationChange::Record(String::new());
+        changes.push(Change::Publication { asset: asset.into(), change });
         changes.push(Change::Uploaded { asset: asset.into() });
         self.library.commit(changes).await.map_err(|error| match error.code {
             ErrorCode::CategoryNotFound | ErrorCode::AssetNotFound => refusal(&error.message),

@@ -9,7 +9,6 @@ use media_library::{AssetRecord, Library};
 use media_model::{Fault, asset::AssetSource};
 use proto::{
     backoff::Backoff,
-    level::Rule,
     recorded_file::{RecordedFile, RecordingSource},
 };
 use tokio::time::Instant;
@@ -89,12 +88,10 @@ impl Collector {
     async fn collect(&self) -> Result<bool, Fault> {
         let (log, mut handovers) = (&self.context.log, self.recordings.handovers().await?);
         let is_new = handovers.iter().any(|handover| handover.path.is_some());
-        if self.pieces.config.enabled
-            && (is_new || (!handovers.is_empty() && !log.level().has(Rule::Library)))
-        {
+        let is_enabled = self.pieces.config.enabled;
+        if is_enabled && is_new {
             log.linearizable().await?;
         }
-        let is_enabled = self.pieces.is_enabled();
         let mut failure = None;
         for handover in &mut handovers {
             let Some(path) = handover.path.clone().filter(|_| is_enabled) else { continue };

@@ -62,17 +62,13 @@ struct Piece {
 }
 
 impl Pieces {
-    pub(crate) fn is_enabled(&self) -> bool {
-        self.config.enabled && self.context.log.level().has(Rule::Library)
-    }
-
     /// Whether the files of a source become an asset. Those of an egress that the cluster has
     /// forgotten do, because it is not known that a bucket has them.
     pub(crate) fn takes(&self, source: &RecordingSource) -> bool {
         let state = self.context.log.state();
         let egress = source.egress.as_ref().and_then(|id| state.egresses.egress(id));
         let is_exported = egress.is_some_and(|it| it.spec.exports.buckets().next().is_some());
-        self.is_enabled() && (self.config.exported || !is_exported)
+        self.config.enabled && (self.config.exported || !is_exported)
     }
 
     /// Makes a file a piece of its stream's open asset, or of a new one. A repetition adds nothing,
@@ -228,17 +224,13 @@ impl Pieces {
         piece: &RecordedFile,
         extended: Option<&AssetRecord>,
     ) -> Vec<Change> {
-        if !self.context.log.level().has(Rule::Publications) {
-            return Vec::new();
-        }
-
         let of_asset = |change| Change::Publication { asset: asset.into(), change };
         let noting = |ms| of_asset(PublicationChange::Record(Utc::from_unix_ms(ms).compact()));
         let mut changes = vec![noting(piece.began_at.0)];
         if self.context.log.level().has(Rule::DeletionEndsTimeShift) {
             changes.push(of_asset(PublicationChange::RecordFile(start_of(piece))));
         }
-        // The first piece may be from before the level was raised.
+        // An old asset may not have noted its first piece.
         let first = extended.and_then(|record| rules::began_s(&record.originals().next()?.file));
         changes.extend(first.map(|seconds| noting(seconds.saturating_mul(1_000))));
         if extended.is_some_and(AssetRecord::hides_original) {

@@ -27,9 +27,6 @@ use crate::{
     },
 };
 
-/// The released target, which filters and searches of logs name.
-const LOG_TARGET: &str = "media_live::withholding";
-
 /// The open recordings, and the assets of each library, that a block looks at.
 const ASSETS_MAX: usize = 200;
 /// How often a blocking is tried.
@@ -69,7 +66,6 @@ pub(crate) async fn block_passages(node: &Node, spec: &Spec, found: &LivePassage
             Ok(()) => return,
             Err(fault) if tries == TRIES_MAX => {
                 tracing::error!(
-                    target: LOG_TARGET,
                     stream = found.stream,
                     %fault,
                     "a blocked stream's parts may play"

@@ -8,10 +8,7 @@ use media_api::{Endpoints, Error, MediaContext};
 use media_library::Library;
 use platform_http::Provenance;
 use platform_log::jobs::Runner;
-use proto::{
-    error::{ErrorCode, NodeError},
-    level::Rule,
-};
+use proto::error::{ErrorCode, NodeError};
 use state_machine::jobs::{self, Job, JobId, JobKind as _, JobPolicy, Jobs};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -94,14 +91,14 @@ impl Reruns {
 
     /// What is stored of a stream's rerun, or the defaults if it has none.
     pub(super) async fn spec(&self, stream: &str) -> Result<RerunSpec, Error> {
-        self.catch_up().await?;
+        self.context.log.linearizable().await?;
         let state = self.context.log.state();
         let job = state.jobs.get(&JobId::of::<RerunJob>(stream));
         job.map_or_else(|| Some(RerunSpec::default()), RerunSpec::of).ok_or(Error::Internal)
     }
 
     pub(super) async fn read(&self, stream: &str) -> Result<Rerun, Error> {
-        self.catch_up().await?;
+        self.context.log.linearizable().await?;
         self.find(stream)
     }
 
@@ -109,12 +106,6 @@ impl Reruns {
         let rerun = self.read(stream).await?;
         self.context.submit::<Jobs>(&jobs::remove::<RerunJob>(stream)).await?;
         Ok(rerun)
-    }
-
-    /// Waits until this node knows what any node has acknowledged.
-    async fn catch_up(&self) -> Result<(), NodeError> {
-        self.context.log.require_rule(Rule::StreamInputs)?;
-        self.context.log.linearizable().await
     }
 
     fn check_room_for(&self, stream: &str, spec: &RerunSpec) -> Result<(), NodeError> {

@@ -24,9 +24,6 @@ use crate::{
     },
 };
 
-/// The released target, which filters and searches of logs name.
-const LOG_TARGET: &str = "media_live::journal";
-
 /// The library keeps few events, so it gets captions only this often.
 const CAPTIONS_EVERY: Duration = Duration::from_secs(30);
 /// A review that has no news is saved only this often, in seconds.
@@ -210,7 +207,6 @@ impl Journal<'_> {
             }
             Err(fault) => {
                 tracing::warn!(
-                    target: LOG_TARGET,
                     stream = body.stream,
                     %fault,
                     "a stream is not being reviewed"
@@ -243,7 +239,6 @@ impl Journal<'_> {
                 Err(fault) if tries == TRIES_MAX || self.attempt.cancel.is_cancelled() => {
                     let stream = &task.stream;
                     return tracing::error!(
-                        target: LOG_TARGET,
                         stream,
                         %fault,
                         "a blocked stream's recordings may play"

@@ -23,11 +23,8 @@ use platform_log::jobs::Runner;
 use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,
-    level::Rule,
 };
-use state_machine::jobs::{
-    self, JOBS_OF_KIND_LEGACY_MAX, Job, JobId, JobKind as _, JobPolicy, JobStatus, Jobs,
-};
+use state_machine::jobs::{self, Job, JobId, JobKind as _, JobPolicy, JobStatus, Jobs};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
@@ -45,8 +42,8 @@ use crate::{
 const UNFINISHED_MAX: usize = 1_000;
 /// How long a task can be read after its end, unless newer ones need its place.
 const KEPT_FOR: Duration = Duration::from_hours(3 * 24);
-/// Beyond so many tasks the one that ended first is forgotten. They fit at every feature level.
-const KEPT_MAX: usize = JOBS_OF_KIND_LEGACY_MAX;
+/// Beyond so many tasks the one that ended first is forgotten.
+const KEPT_MAX: usize = 4_096;
 /// How long a stopping node goes on delivering files. The rest waits for its next start.
 const DELIVER_WITHIN: Duration = Duration::from_secs(3);
 /// Attempts that may panic before a task fails.
@@ -158,7 +155,7 @@ impl LiveTasks {
         stream: &str,
         task: NewLiveTask,
     ) -> Result<(LiveTask, bool), Error> {
-        self.catch_up().await?;
+        self.node.context.log.linearizable().await?;
         if let Ok(task) = self.find(scope, id) {
             return Ok((task, false));
         }
@@ -216,7 +213,7 @@ impl LiveTasks {
     /// # Errors
     /// The library has none of this id.
     pub async fn task(&self, scope: &Scope, id: &str) -> Result<LiveTask, Error> {
-        self.catch_up().await?;
+        self.node.context.log.linearizable().await?;
         Ok(self.find(scope, id)?)
     }
 
@@ -225,7 +222,7 @@ impl LiveTasks {
     /// # Errors
     /// The cluster does not answer.
     pub async fn list(&self, scope: &Scope, stream: Option<&str>) -> Result<Vec<LiveTask>, Error> {
-        self.catch_up().await?;
+        self.node.context.log.linearizable().await?;
         let listed = |job: &Job| {
             let spec = Spec::of(job).filter(|spec| spec.scope.library == scope.library)?;
             stream
@@ -250,13 +247,6 @@ impl LiveTasks {
             self.node.context.submit::<Jobs>(&jobs::create::<EndRequest>(id, &(), policy)).await?;
         }
         Ok(self.find(scope, id)?)
-    }
-
-    /// Waits until this node knows what any node has acknowledged.
-    async fn catch_up(&self) -> Result<(), NodeError> {
-        let log = &self.node.context.log;
-        log.require_rule(Rule::LiveTasks)?;
-        log.linearizable().await
     }
 
     fn find(&self, scope: &Scope, id: &str) -> Result<LiveTask, NodeError> {

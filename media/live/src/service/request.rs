@@ -14,10 +14,7 @@ use media_model::{
     unit::{Position, Seconds},
 };
 use platform_http::Reach;
-use proto::{
-    error::{ErrorCode, NodeError},
-    level::Rule,
-};
+use proto::error::{ErrorCode, NodeError};
 use serde_json::{Map, Value};
 
 use crate::{
@@ -69,7 +66,6 @@ pub(crate) async fn resolve(
     mut new: NewLiveTask,
 ) -> Result<Spec, Error> {
     check(stream, &new).map_err(invalid)?;
-    require_rules(node, &new)?;
     resolve_steps(node, scope, &mut new).await?;
     let review_every = resolve_review(node, scope, new.review.as_mut()).await?;
     let inspect = resolve_inspect(node, scope, new.inspect.as_mut()).await?;
@@ -129,22 +125,6 @@ pub(crate) async fn resolve(
         node.require_tools(&spec).map_err(NodeError::from)?;
     }
     Ok(spec)
-}
-
-/// A node of an earlier level would run the task without these parts.
-fn require_rules(node: &Node, new: &NewLiveTask) -> Result<(), NodeError> {
-    let log = &node.context.log;
-    if new.split.is_some() || new.highlights.is_some() || new.review.is_some() {
-        log.require_rule_for("a task with split, highlights or review", Rule::LiveAnalysis)?;
-    }
-    if burns_in(new) {
-        log.require_rule_for("captions.burnIn", Rule::BurnedInCaptions)?;
-    }
-    Ok(())
-}
-
-fn burns_in(new: &NewLiveTask) -> bool {
-    new.captions.as_ref().is_some_and(|captions| captions.burn_in)
 }
 
 async fn resolve_inspect(
@@ -271,7 +251,7 @@ async fn resolve_watermark(
     new: &mut NewLiveTask,
 ) -> Result<(), Error> {
     let is_own = new.url.is_none();
-    let has_captions = burns_in(new);
+    let has_captions = new.captions.as_ref().is_some_and(|captions| captions.burn_in);
     if has_captions {
         new.watermark.get_or_insert_default();
     }

@@ -17,9 +17,6 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{Audience, task::job::Spec};
 
-/// The released target, which filters and searches of logs name.
-const LOG_TARGET: &str = "media_live::node";
-
 /// How often an event is offered to the log.
 const TRIES_MAX: u32 = 60;
 /// The label of `stoa_library_refused_total` for whatever a live task has over its limit.
@@ -97,7 +94,6 @@ async fn persist<F: Future<Output = Result<(), NodeError>>>(task: &str, send: im
             Ok(()) => return,
             Err(error) if error.retry == Retry::Never || tries == TRIES_MAX => {
                 return tracing::warn!(
-                    target: LOG_TARGET,
                     task,
                     %error,
                     "an event of a live task is lost"

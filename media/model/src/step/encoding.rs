@@ -50,17 +50,10 @@ impl Transcode {
         self.picture.subtitles.as_ref()?.track.as_deref()
     }
 
-    /// The first field in use that names a track by its language.
+    /// Whether it names an audio or a subtitle track by its language.
     #[must_use]
-    pub fn track_field(&self) -> Option<&'static str> {
-        let audio = self.audio.track.as_ref().map(|_| "audio.track");
-        audio.or_else(|| self.subtitle_track().map(|_| "picture.subtitles.track"))
-    }
-
-    /// The first field in use that nodes without `Rule::ExtendedSteps` would pass over.
-    #[must_use]
-    pub fn extended_field(&self) -> Option<&'static str> {
-        self.picture.extended_field().or_else(|| self.audio.extended_field())
+    pub fn names_track(&self) -> bool {
+        self.audio.track.is_some() || self.subtitle_track().is_some()
     }
 }
 
@@ -85,14 +78,6 @@ pub struct Adaptive {
     /// Of an export, or from now on of the asset's playback.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub encryption: Option<Encryption>,
-}
-
-impl Adaptive {
-    /// The first field in use that nodes without `Rule::ExtendedSteps` would pass over.
-    #[must_use]
-    pub fn extended_field(&self) -> Option<&'static str> {
-        self.picture.extended_field().or_else(|| self.audio.extended_field())
-    }
 }
 
 /// A manifest format.
@@ -269,10 +254,6 @@ impl AudioEncoding {
     #[must_use]
     pub const fn is_enhanced(&self) -> bool {
         self.denoise || self.loudness.is_some()
-    }
-
-    fn extended_field(&self) -> Option<&'static str> {
-        self.denoise.then_some("audio.denoise").or_else(|| self.loudness.map(|_| "audio.loudness"))
     }
 }
 

@@ -166,46 +166,13 @@ impl Step {
         }
     }
 
-    /// What nodes without `Rule::ExtendedSteps` would not understand: the `kind`, or a parameter.
+    /// Whether it makes a dub, or takes a track by its language.
     #[must_use]
-    pub fn extended_field(&self) -> Option<&'static str> {
+    pub fn concerns_tracks(&self) -> bool {
         match self {
-            Self::Transcode(transcode) => transcode.extended_field(),
-            Self::Adaptive(adaptive) => adaptive.extended_field(),
-            Self::Summary(summarize) if summarize.slides => Some("slides"),
-            Self::Subtitles(_) | Self::Summary(_) => self.finds_text().then_some("source"),
-            Self::Split(_) | Self::Highlights(_) | Self::Review(_) => Some("kind"),
-            Self::Probe
-            | Self::Prepare
-            | Self::Snapshots(_)
-            | Self::Sprites(_)
-            | Self::Preview(_)
-            | Self::Edit(_)
-            | Self::Translate(_)
-            | Self::Dub(_)
-            | Self::Inspect(_) => None,
-        }
-    }
-
-    /// The parameter that nodes without `Rule::GlossaryAndPlay` would pass over, if it has one.
-    #[must_use]
-    pub const fn glossary_or_play_field(&self) -> Option<&'static str> {
-        match self {
-            Self::Transcode(transcode) if transcode.play => Some("play"),
-            Self::Subtitles(transcribe) if !transcribe.glossary.is_empty() => Some("glossary"),
-            // Those nodes leave no music out, but would refuse a template that says so.
-            Self::Subtitles(transcribe) if transcribe.keep_music => Some("keepMusic"),
-            _ => None,
-        }
-    }
-
-    /// What nodes without `Rule::Dubbing` would not understand: the `kind`, or a parameter.
-    #[must_use]
-    pub fn dubbing_field(&self) -> Option<&'static str> {
-        match self {
-            Self::Dub(_) => Some("kind"),
-            Self::Transcode(transcode) => transcode.track_field(),
-            _ => None,
+            Self::Dub(_) => true,
+            Self::Transcode(transcode) => transcode.names_track(),
+            _ => false,
         }
     }
 

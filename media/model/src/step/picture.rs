@@ -33,18 +33,6 @@ impl PictureFilters {
     pub fn finds_text(&self) -> bool {
         self.erase.iter().any(|erased| erased.subtitles)
     }
-
-    /// The first field in use that nodes without `Rule::ExtendedSteps` would pass over.
-    #[must_use]
-    pub fn extended_field(&self) -> Option<&'static str> {
-        if self.erase.iter().any(|erased| erased.logos || erased.subtitles) {
-            Some("picture.erase")
-        } else if self.enhance.denoise_strength.is_some() {
-            Some("picture.enhance.denoiseStrength")
-        } else {
-            self.enhance.upscale.map(|_| "picture.enhance.upscale")
-        }
-    }
 }
 
 /// A task shows the method of each box, also where it is the default.

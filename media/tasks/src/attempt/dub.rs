@@ -70,7 +70,7 @@ impl WithTracks {
     ) -> Result<Option<Self>, Fault> {
         let mut found = step.clone();
         let Step::Transcode(transcode) = &mut found.step else { return Ok(None) };
-        if transcode.track_field().is_none() {
+        if !transcode.names_track() {
             return Ok(None);
         }
 

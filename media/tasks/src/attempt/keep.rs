@@ -49,7 +49,7 @@ use media_model::{
     timeline::Timeline,
 };
 use media_steps::{MadeFile, StepOutcome};
-use proto::{error::ErrorCode, level::Rule};
+use proto::error::ErrorCode;
 
 use super::{
     Attempt,
@@ -61,6 +61,7 @@ use super::{
     tracks,
 };
 use crate::{
+    publishing::wait_of_result,
     rules::{
         names::InputName,
         spec::StepSpec,
@@ -150,10 +151,9 @@ impl StepResults {
 
                 let old = record.descriptions();
                 let new: Vec<_> = added_files(&mut effects, asset).map(|file| &*file).collect();
-                let are_lasting = attempt.tasks.context.log.level().has(Rule::Publications);
                 let drawn = record.watermarks(&attempt.tasks.context.access.get().secrets);
-                match self.outset.outcome(&old, &new, &drawn.renditions, are_lasting)? {
-                    Outcome::Keep(warning) => products.warnings.extend(warning),
+                match self.outset.outcome(&old, &new, &drawn.renditions)? {
+                    Outcome::Keep => {}
                     Outcome::DropRenditions => drop_renditions(&mut effects, &mut products),
                     Outcome::RunAgain => {
                         attempt.end(&Ending::Released, info, &Effects::default()).await?;
@@ -165,7 +165,7 @@ impl StepResults {
                 products.warnings.extend(tracks::warnings(&old, &new));
                 products.warnings.extend(marks::warnings(&old, &new));
                 let removals = removals(&record, &new);
-                if are_lasting && marks::are_streamed(&old, &new) {
+                if marks::are_streamed(&old, &new) {
                     let plays = new.iter().any(|file| file.pinned);
                     let played = self.outset.inherited.clone().filter(|_| plays);
                     let watermarks = DrawnWatermarks {
@@ -435,7 +435,7 @@ impl StepResults {
             Change::AddFile { asset: id.to_owned(), file, blob },
             Change::Uploaded { asset: id.to_owned() },
         ]);
-        self.effects.library.extend(attempt.tasks.wait_of_result(task, origin, id));
+        self.effects.library.extend(wait_of_result(task, origin, id));
         Ok(())
     }
 }
@@ -533,7 +533,7 @@ pub(super) async fn step_results(
         results.create_asset(task, &asset, NewAsset { name, ..NewAsset::default() });
         results.add_files(attempt, &asset, &files).await?;
         results.effects.library.push(Change::Uploaded { asset: asset.clone() });
-        let wait = attempt.tasks.wait_of_result(task, Some(attempt.lease.step), &asset);
+        let wait = wait_of_result(task, Some(attempt.lease.step), &asset);
         results.effects.library.extend(wait);
         results.products.asset = Some(asset);
         return Ok(results);

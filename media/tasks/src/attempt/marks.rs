@@ -2,7 +2,7 @@
 //!
 //! No step takes [`Marks`] from viewers. One that would, draws the asset's watermarks too, or fails
 //! before it works. Erasures are not carried over, because boxes fit only the frames that they were
-//! placed on. Below `Rule::Publications` no asset stores its watermarks, so the step only warns.
+//! placed on.
 
 use media_library::{Marks, streamed_version, unpublished_files};
 use media_model::{
@@ -28,8 +28,8 @@ pub(super) struct Outset {
 /// What becomes of a step's files at the commit.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
-    /// They are kept, perhaps with a warning.
-    Keep(Option<String>),
+    /// They are kept.
+    Keep,
     /// The step is done, but the asset keeps the renditions that it has.
     DropRenditions,
     /// The asset's watermarks changed while the step ran, and its next attempt draws those.
@@ -46,13 +46,12 @@ impl Outset {
     }
 
     /// Decides on the `new` files of an asset that now has the `old` ones and these `watermarks`.
-    /// Fails if they would end marks that `are_lasting`.
+    /// Fails if they would end marks that viewers have.
     pub(super) fn outcome(
         &self,
         old: &[&AssetFile],
         new: &[&AssetFile],
         watermarks: &[Watermark],
-        are_lasting: bool,
     ) -> Result<Outcome, Fault> {
         let lost = lost(old, new);
         let has_stale_watermarks = self.inherited.as_ref().is_some_and(|it| it != watermarks);
@@ -62,14 +61,11 @@ impl Outset {
         if has_stale_watermarks || (was_marked_since && can_restore) {
             Ok(Outcome::RunAgain)
         } else if lost.is_empty() {
-            Ok(Outcome::Keep(None))
+            Ok(Outcome::Keep)
         } else if self.is_overtaken(old, new) {
             Ok(Outcome::DropRenditions)
-        } else if are_lasting {
-            Err(refusal(lost))
         } else {
-            let marks = "the watermarks or erasures of the earlier renditions";
-            Ok(Outcome::Keep(Some(format!("viewers now get the video without {marks}"))))
+            Err(refusal(lost))
         }
     }
 }
@@ -297,30 +293,27 @@ mod tests {
     }
 
     #[test]
-    fn renditions_yield_to_younger_marks_and_end_older_ones_only_below_the_rule() {
+    fn renditions_yield_to_younger_marks_and_cannot_end_older_ones() {
         let erased = AssetFile { erased: true, ..file("erased", FileRole::Rendition) };
         let plain = file("plain", FileRole::Rendition);
-        let outcome = |task_created_at, are_lasting| {
+        let outcome = |task_created_at| {
             let outset = Outset { task_created_at, ..Outset::default() };
-            outset.outcome(&[&erased], &[&plain], &[], are_lasting)
+            outset.outcome(&[&erased], &[&plain], &[])
         };
 
-        for are_lasting in [false, true] {
-            assert_eq!(outcome(erased.created_at, are_lasting).unwrap(), Outcome::DropRenditions);
-        }
-        assert!(matches!(outcome(Timestamp(1), false), Ok(Outcome::Keep(Some(_)))));
-        assert!(outcome(Timestamp(1), true).is_err());
+        assert_eq!(outcome(erased.created_at).unwrap(), Outcome::DropRenditions);
+        assert!(outcome(Timestamp(1)).is_err());
     }
 
     #[test]
     fn a_step_runs_again_if_its_asset_got_other_watermarks_meanwhile() {
         let marked = |id| AssetFile { watermarked: true, ..file(id, FileRole::Rendition) };
         let outcome = |outset: &Outset, new: AssetFile, watermarks: &[Watermark]| {
-            outset.outcome(&[&marked("old")], &[&new], watermarks, true).unwrap()
+            outset.outcome(&[&marked("old")], &[&new], watermarks).unwrap()
         };
 
         let heir = Outset { inherited: Some(course()), ..Outset::default() };
-        assert_eq!(outcome(&heir, marked("new"), &course()), Outcome::Keep(None));
+        assert_eq!(outcome(&heir, marked("new"), &course()), Outcome::Keep);
         assert_eq!(outcome(&heir, marked("new"), &[Watermark::default()]), Outcome::RunAgain);
 
         let unaware = Outset { marks: Some(Marks::default()), ..Outset::default() };

@@ -32,7 +32,7 @@ use std::{
 
 use futures_util::FutureExt as _;
 use media_model::{Fault, FaultKind, info::MediaInfo, task::WaitReason};
-use proto::{error::NodeError, level::Rule};
+use proto::error::NodeError;
 use state_machine::usage_table::Meter;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -99,13 +99,7 @@ impl Attempt {
             ended_total("failed").increment(1);
             let (kind, cause) = (fault.kind, fault.message.as_str());
             tracing::info!(task = task.id, step = lease.step, ?kind, cause, "step failed");
-            // Nodes of earlier releases cannot read this kind.
-            let is_unknown = kind == FaultKind::UnusableAnswer
-                && !self.tasks.context.log.level().has(Rule::Translations);
-            Ending::Failed(Fault {
-                kind: if is_unknown { FaultKind::NotInstalled } else { kind },
-                ..fault
-            })
+            Ending::Failed(fault)
         };
         self.end(&ending, info.as_ref(), &none).await.map(drop)
     }

@@ -20,7 +20,6 @@ use media_sources::Outline;
 use media_speech::{TextWork, Words};
 use media_steps::{ExportNames, StepOutcome, StepWork};
 use platform_log::Update;
-use proto::level::Rule;
 use state_library::library::{Library, LibraryEvent};
 
 use super::{
@@ -230,12 +229,11 @@ async fn keep_marks(
 
     let files = record.descriptions();
     let watermarks = record.watermarks(&attempt.tasks.context.access.get().secrets).renditions;
-    let are_lasting = attempt.tasks.context.log.level().has(Rule::Publications);
     let mut lost = marks::lost(&files, &[&result]);
     lost.watermarks |= marks::omits_upper_watermarks(step, source, &watermarks);
     let watermarked = match marks::restore(step, lost, watermarks.clone()) {
-        // The commit warns, or drops the renditions. The step's encryption counts either way.
-        Err(_) if !are_lasting || outset.is_overtaken(&files, &[&result]) => None,
+        // The commit drops the renditions. The step's encryption counts all the same.
+        Err(_) if outset.is_overtaken(&files, &[&result]) => None,
         restored => restored?,
     };
 

@@ -115,15 +115,6 @@ pub(crate) fn template(
     Ok(spelt)
 }
 
-/// The step that a template makes by itself. `None`: it is no template of a step.
-pub(crate) fn step_of_template(
-    kind: TemplateKind,
-    parameters: &Map<String, Value>,
-) -> Option<Step> {
-    let (step_kind, _) = STEP_TEMPLATES.iter().find(|(_, it)| *it == kind)?;
-    Step::read(*step_kind, &parameters.clone().into()).ok()
-}
-
 /// Refuses a text of more than `max` characters.
 pub(crate) fn check_length(field: &str, text: &str, max: usize) -> Result<(), FieldError> {
     if text.chars().count() > max {
@@ -334,7 +325,7 @@ pub(crate) fn check_step(step: &Step, export: Option<&FileNames>) -> Result<(), 
 
 /// Checks a step against those before it.
 fn check_among(spec: &StepSpec, earlier: &[StepSpec]) -> Result<(), FieldError> {
-    let names_track = matches!(&spec.step, Step::Transcode(it) if it.track_field().is_some());
+    let names_track = matches!(&spec.step, Step::Transcode(it) if it.names_track());
     let reads_subtitles = match &spec.step {
         Step::Translate(_) | Step::Dub(_) => true,
         Step::Subtitles(transcribe) => transcribe.source == Some(TranscriptSource::Subtitles),

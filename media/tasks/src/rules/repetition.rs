@@ -205,7 +205,7 @@ fn fits_any_video(step: &StepSpec) -> bool {
         .is_none_or(|picture| picture.subtitles.is_none() && picture.erase.iter().all(is_found));
 
     match step.step {
-        Step::Transcode(_) => has_general_picture && step.step.dubbing_field().is_none(),
+        Step::Transcode(_) => has_general_picture && !step.step.concerns_tracks(),
         Step::Adaptive(_) => has_general_picture,
         Step::Snapshots(_)
         | Step::Sprites(_)

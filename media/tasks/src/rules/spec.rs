@@ -169,7 +169,7 @@ impl TaskSpec {
         let mut inputs = Vec::from_iter(further.map(|(input, _)| input));
         inputs.extend(predecessor.is_none().then(|| self.input.clone()));
         // A dub, or a transcode with tracks, also reads what the steps of its chain read and wrote.
-        for earlier in self.chain(step).filter(|_| step.step.dubbing_field().is_some()) {
+        for earlier in self.chain(step).filter(|_| step.step.concerns_tracks()) {
             let exported = self.predecessor(earlier).and_then(StepSpec::export);
             inputs.extend(exported.cloned().map(MediaInput::Object));
             inputs.extend(earlier.input_step.is_none().then(|| self.input.clone()));

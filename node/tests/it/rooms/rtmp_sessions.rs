@@ -105,15 +105,6 @@ fn a_session_passes_the_waiting_room_and_the_lock_as_any_join_does() {
 }
 
 #[test]
-fn no_session_opens_while_an_older_node_could_get_its_requests() {
-    simulate(async |world| {
-        let node = world.node(json!({ "level_max": 4 })).await;
-        let refusal = RtmpSession::request(&node, &join_token(HALL, "ada")).await;
-        assert_eq!(refusal.json["name"], "FeatureNotYet");
-    });
-}
-
-#[test]
 fn a_hosts_mute_outlasts_a_pusher_and_only_its_participant_lifts_it() {
     simulate(async |world| {
         let node = world.node(json!({})).await;

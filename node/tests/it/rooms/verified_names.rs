@@ -360,13 +360,3 @@ fn an_erasure_takes_the_verified_sessions_of_its_account_and_no_others() {
         assert_eq!(sessions.iter().map(|one| &one["name"]).collect::<Vec<_>>(), ["ben"]);
     });
 }
-
-#[test]
-fn no_name_is_verified_while_an_older_node_could_change_it() {
-    simulate(async |world| {
-        let node = world.node(json!({ "level_max": 5 })).await;
-        let [bearer] = LinkBearer::invite(&node, "guest", ["Bob"]).await;
-        let ada = log_in(&node, "phone").await;
-        assert_eq!(knock(&ada, &bearer.link).refused().await.1, 5011);
-    });
-}

@@ -11,7 +11,6 @@ use platform_auth::Reloadable;
 use platform_log::LogClient;
 use proto::{
     id::{ParticipantSid, PeerId},
-    level::Rule,
     room::Device,
     time::LogTime,
     unit::Bitrate,
@@ -108,8 +107,7 @@ impl Control {
         let due = self.history.pending.extract_if(.., is_due);
         let due: Vec<SessionReport> = due.map(|(_, report)| report).collect();
 
-        let is_enabled = self.room_policy.get().history.retention_days > 0;
-        if !is_enabled || !self.log.level().has(Rule::CallHistory) {
+        if self.room_policy.get().history.retention_days == 0 {
             return;
         }
 

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use platform_auth::Reloadable;
 use platform_log::{LogClient, Update};
-use proto::level::Rule;
 use rooms_signal::node_api::{HistoryPolicy, RoomPolicy};
 use state_calls::call_history::{self, CallHistory, CallHistoryCommand, Report, Settings};
 use tokio::sync::mpsc;
@@ -63,7 +62,7 @@ async fn configure(
     wanted: Settings,
     confirmed: Option<Settings>,
 ) -> Option<Settings> {
-    if !log.is_leader() || !log.level().has(Rule::CallHistory) {
+    if !log.is_leader() {
         return None;
     }
     if confirmed != Some(wanted) && log.read(call_history::settings).await.ok()? != wanted {

@@ -2,8 +2,8 @@
 //!
 //! Each node keeps a stream to every other one. A message stays in memory, and counts against its
 //! sender's budget, until the other node acknowledges that its receivers have it. Streams therefore
-//! never block on a slow receiver. A node of an earlier version opens no streams; it gets
-//! best-effort messages.
+//! never block on a slow receiver. Until the streams to a node are open, it gets best-effort
+//! messages.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -72,15 +72,15 @@ pub fn connect(mesh: &Mesh) -> NodeChannels {
     let (out, frames) = mpsc::channel(WAITING_MAX);
     let (taken, incoming) = mpsc::channel(WAITING_MAX);
     let routes = Routes::default();
-    spawn::task(receive_legacy(mesh.subscribe_channel(Channel::RoomData), taken.clone()));
+    spawn::task(receive_best_effort(mesh.subscribe_channel(Channel::RoomData), taken.clone()));
     spawn::task(accept(mesh.incoming_streams(Channel::RoomData), routes.clone(), taken));
     spawn::task(follow(mesh.clone(), routes.clone()));
     spawn::task(send(mesh.clone(), routes, frames));
     NodeChannels { peers: mesh.peers(), out, incoming }
 }
 
-/// Receives messages from older nodes, which open no streams.
-async fn receive_legacy(
+/// Receives the messages that other nodes send before their streams are open.
+async fn receive_best_effort(
     mut frames: mpsc::Receiver<(NodeId, Bytes)>,
     taken: mpsc::Sender<(NodeId, Bytes)>,
 ) {

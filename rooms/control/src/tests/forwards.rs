@@ -1,6 +1,6 @@
 //! Tests of forwarding participants to further rooms.
 
-use proto::{error::ErrorCode, grant::Permission, level::Level, room::command::RevokedTokens};
+use proto::{error::ErrorCode, grant::Permission, room::command::RevokedTokens};
 use rooms_signal::node_api::{AdminCall, SessionEvent};
 use state_rooms::DESTINATIONS_MAX;
 
@@ -39,14 +39,9 @@ async fn removal_from_the_destination_leaves_the_session_and_the_tokens_alone() 
 }
 
 #[tokio::test]
-async fn a_forwarding_is_refused_below_its_level_and_beyond_the_limit() {
+async fn a_forwarding_is_refused_beyond_the_limit() {
     let house = house();
-    house.memory.set_level(Level::LIBRARY);
     let _ada = house.join("ada").await;
-    let refusal = house.call(forward_ada("lounge")).await.unwrap_err();
-    assert_eq!(refusal.code, ErrorCode::FeatureNotYet);
-
-    house.memory.set_level(Level::STORE);
     for number in 0..DESTINATIONS_MAX {
         house.call(forward_ada(&format!("lounge {number}"))).await.unwrap();
     }

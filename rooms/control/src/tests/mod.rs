@@ -20,7 +20,6 @@ use proto::{
     error::ErrorCode,
     grant::{Grant, Permission},
     id::{NodeId, ParticipantSid, RoomName, ShardId},
-    level::Level,
     media::{Codec, Delivery, MediaKind, Source},
     room::{
         LeaveReason, Participant, Publication, RoomCommand, RoomSettings,
@@ -500,19 +499,6 @@ async fn changed_rights_are_told_to_the_one_they_concern() {
         })
         .await;
     assert_eq!(reported, permission);
-}
-
-#[tokio::test]
-async fn at_level_0_a_participant_is_removed_without_a_revocation() {
-    let house = house();
-    house.memory.set_level(Level::BASE);
-    let mut ada = house.join("ada").await;
-    house.call(remove("ada", None)).await.unwrap();
-    assert_eq!(ada.leaves().await.reason, LeaveReason::Removed);
-    assert_eq!(
-        house.call(remove("ada", Some(1))).await.unwrap_err().code,
-        ErrorCode::FeatureNotYet
-    );
 }
 
 #[tokio::test]

@@ -1,6 +1,6 @@
 //! Tests of moving participants between rooms.
 
-use proto::{error::ErrorCode, level::Level, room::RoomSettings};
+use proto::{error::ErrorCode, room::RoomSettings};
 use rooms_signal::node_api::{AdminCall, SessionEvent};
 use state_calls::admissions::{AdmissionAction, AdmissionCommand, Admissions, Breakout};
 
@@ -16,21 +16,18 @@ fn to_lounge(identity: &str) -> AdminCall {
 
 #[tokio::test]
 async fn a_moved_participant_is_in_the_other_room_under_a_new_sid() {
-    for level in [Level::BASE, Level::MAX] {
-        let house = house();
-        house.memory.set_level(level);
-        let mut ada = house.join("ada").await;
-        house.call(to_lounge("ada")).await.unwrap();
-        let moved = |event: &SessionEvent| match event {
-            SessionEvent::Moved(moved) => Some(moved.clone()),
-            _ => None,
-        };
-        let (moved, state) = (ada.hears(moved).await, house.log.state());
-        assert_eq!(moved.room.name, "lounge".into());
-        let found = state.rooms.participant(&moved.room.name, &"ada".into()).unwrap();
-        assert_eq!(found.sid, moved.participant.sid);
-        assert_ne!(found.sid, ada.sid);
-    }
+    let house = house();
+    let mut ada = house.join("ada").await;
+    house.call(to_lounge("ada")).await.unwrap();
+    let moved = |event: &SessionEvent| match event {
+        SessionEvent::Moved(moved) => Some(moved.clone()),
+        _ => None,
+    };
+    let (moved, state) = (ada.hears(moved).await, house.log.state());
+    assert_eq!(moved.room.name, "lounge".into());
+    let found = state.rooms.participant(&moved.room.name, &"ada".into()).unwrap();
+    assert_eq!(found.sid, moved.participant.sid);
+    assert_ne!(found.sid, ada.sid);
 }
 
 #[tokio::test]

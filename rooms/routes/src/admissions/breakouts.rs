@@ -13,7 +13,6 @@ use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::ErrorCode,
     id::{Identity, RoomName},
-    level::Rule,
     room::Participant,
 };
 use rooms_signal::node_api::AdminCall;
@@ -22,7 +21,7 @@ use state_calls::admissions::{
     RoomAdmission,
 };
 
-use super::{HOST, call_unless_gone, hosting, overtaking_moves, person, require_host};
+use super::{HOST, call_unless_gone, overtaking_moves, person, require_host};
 use crate::RoomsApi;
 
 /// Moves that are under way at once. More could fill the queue of the node's requests.
@@ -109,9 +108,6 @@ async fn open(
     }
 
     let timer = timer_of(closes_in)?;
-    if timer.is_some() {
-        hosting::require_host_tools(&api)?;
-    }
 
     let main = api.log.state().meeting(&room).main_room().clone();
     let named = |title| Breakout { room: main.breakout(rand::random()), title };
@@ -222,17 +218,8 @@ async fn close(
     let admission = api.log.state().meeting(&room).to_admission();
 
     // The command deals with whoever is left, also after a failed move. Batches keep it small.
-    let moved = move_back(&api, &admission).await;
-    if api.log.level().has(Rule::BreakoutsEndForGood) {
-        api.change_admission(&admission.room, AdmissionAction::CloseBreakouts).await?;
-        return Ok(ProtoJson(pb::Done {}));
-    }
-
-    // The list goes only when all are back, so that a request that broke off can be repeated.
-    moved?;
+    let _ = move_back(&api, &admission).await;
     api.change_admission(&admission.room, AdmissionAction::CloseBreakouts).await?;
-    // Somebody may have been moved in meanwhile.
-    move_back(&api, &admission).await?;
     Ok(ProtoJson(pb::Done {}))
 }
 

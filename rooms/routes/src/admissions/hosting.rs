@@ -14,7 +14,6 @@ use proto::{
     error::{ErrorCode, NodeError},
     grant::ParticipantKind,
     id::{Identity, RoomName},
-    level::Rule,
     media::{Delivery, MediaKind, Source},
     room::{
         Participant, Publication, Reject, RoomCommand,
@@ -265,14 +264,6 @@ fn is_camera(track: &Publication) -> bool {
 
 fn is_microphone(track: &Publication) -> bool {
     track.kind == MediaKind::Audio && !is_of_screen(track)
-}
-
-/// Refuses a request of two commands before the first, if the second would be refused.
-pub(super) fn require_host_tools(api: &RoomsApi) -> Result<(), Error> {
-    if !api.log.level().has(Rule::HostTools) {
-        return Err(Error::Refused(ErrorCode::FeatureNotYet.into()));
-    }
-    Ok(())
 }
 
 /// Changes rules. Turning on the mute on entry also mutes those who are inside.

@@ -22,7 +22,6 @@ use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::ErrorCode,
     id::{Identity, RoomName},
-    level::Rule,
     room::{
         self,
         command::{RevokedTokens, RoomAction},
@@ -247,8 +246,6 @@ pub async fn knock_as_account(
     room: RoomName,
     knock: AccountKnock<'_>,
 ) -> Result<pb::DoorAnswer, Error> {
-    // An older node would let them change the name.
-    api.log.require_rule(Rule::VerifiedNames)?;
     let AccountKnock { link, user, account, makers, name, cancel, address } = knock;
     let link = api.authenticator.for_knock().verify(link)?;
     let no_link = || Error::field("link", "the token of an invite link is expected");

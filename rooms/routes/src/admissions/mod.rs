@@ -17,17 +17,13 @@ use proto::{
     error::ErrorCode,
     grant::ParticipantKind,
     id::{Identity, RoomName},
-    level::Rule,
-    room::{
-        self, Participant,
-        command::{RevokedTokens, RoomAction},
-    },
+    room::Participant,
 };
 use rooms_signal::node_api::AdminCall;
 use state_calls::admissions::{
     self, AdmissionAction, AdmissionVerdict, RulesChange, VisitorStatus,
 };
-use state_machine::{meeting::Whereabouts, rooms::RoomTransactions};
+use state_machine::meeting::Whereabouts;
 
 pub use self::links::{AccountKnock, knock_as_account, sign_link};
 use crate::RoomsApi;
@@ -103,9 +99,6 @@ async fn change(
     if locked.is_none() && waiting_room.is_none() && !has_rules {
         return Err(Error::Malformed("locked or waitingRoom is expected, or a rule"));
     }
-    if has_rules {
-        hosting::require_host_tools(&api)?;
-    }
 
     if locked.is_some() || waiting_room.is_some() {
         api.change_admission(&room, AdmissionAction::Set { locked, waiting_room }).await?;
@@ -153,22 +146,9 @@ async fn decide(
     )
     .await?;
 
-    let state = api.log.state();
-    let meeting = state.meeting(&room);
-    let sessions: Vec<(&RoomName, &Participant)> = meeting.sessions(&identity).collect();
     let enforce = |room: &RoomName, who: &Participant| enforcement(room, who, admitted, muted);
     overtaking_moves::call_wherever(&api, &room, &identity, &enforce).await?;
 
-    let mut other_rooms: Vec<&RoomName> = meeting.rooms().collect();
-    other_rooms.retain(|other| sessions.iter().all(|(room, _)| room != other));
-    let latest = sessions.iter().max_by_key(|(_, participant)| participant.joined_at);
-    if let Some((_, participant)) = latest
-        && admitted == Some(false)
-        && !other_rooms.is_empty()
-        && !api.log.level().has(Rule::MeetingWideRemoval)
-    {
-        revoke_earlier_tokens(&api, &other_rooms, participant).await?;
-    }
     Ok(ProtoJson(pb::Done {}))
 }
 
@@ -235,24 +215,6 @@ pub async fn require_host(api: &RoomsApi, caller: &Caller, room: &RoomName) -> R
 fn is_telephone(api: &RoomsApi, room: &RoomName, identity: &Identity) -> bool {
     let state = api.log.state();
     state.meeting(room).session(identity).is_some_and(|who| who.kind == ParticipantKind::Sip)
-}
-
-/// Without standings, a removal revokes tokens for one room, and leaves those for the rooms that
-/// somebody was in before.
-async fn revoke_earlier_tokens(
-    api: &RoomsApi,
-    rooms: &[&RoomName],
-    participant: &Participant,
-) -> Result<(), Error> {
-    // Log time, by which the join is stamped, can be ahead of the clock.
-    let joined_at_s = participant.joined_at.min(api.clock.now()).as_secs();
-    let tokens = RevokedTokens { issued_before_s: joined_at_s + 1, undated_until_s: 0 };
-    let action = RoomAction::Revoke { identity: participant.identity.clone(), tokens };
-
-    let revoke =
-        |room: &&RoomName| room::RoomCommand { room: (*room).clone(), action: action.clone() };
-    let commands: Vec<room::RoomCommand> = rooms.iter().map(revoke).collect();
-    api.submit::<RoomTransactions>(&commands).await
 }
 
 async fn describe(api: &RoomsApi, room: &RoomName) -> Result<ProtoJson<pb::RoomDoor>, Error> {

@@ -7,7 +7,6 @@ use proto::{
     error::{ErrorCode, NodeError, Retry},
     grant::{Grant, ParticipantKind},
     id::{Identity, RoomName},
-    level::Rule,
     room::model::NAME_BYTES_MAX,
 };
 use state_calls::admissions::{
@@ -211,7 +210,7 @@ impl RoomsApi {
         };
         let is_host = caller.grant.room_admin && !caller.is_co_host();
         let is_noted = self.log.state().host_roles(room, identity).by_token == is_host;
-        if !is_noted && self.log.level().has(Rule::HostTools) {
+        if !is_noted {
             let action = HostingAction::NoteToken { identity: identity.clone(), is_host };
             let _without_badge = self.change_hosting(room, action).await;
         }

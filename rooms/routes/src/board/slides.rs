@@ -16,7 +16,6 @@ use platform_http::{
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,
-    level::Rule,
     room::Reject,
 };
 use state_calls::board::{self, BoardAction, DocumentAction, Outline, Page};
@@ -133,8 +132,8 @@ async fn store(
     let stored = spawn::task(blobs.store(image)).await;
     let slide = stored.map_err(|_| Error::Internal)??;
 
-    // Back ends have no share, and older nodes know none.
-    let has_share = caller.participant_room().is_some() && api.log.level().has(Rule::MeetingQuotas);
+    // Back ends have no share.
+    let has_share = caller.participant_room().is_some();
     let action = match destination {
         Destination::Page(id) if has_share => {
             BoardAction::SetPageWithinShare(Page { id, slide: slide.clone() })

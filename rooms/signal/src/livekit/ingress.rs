@@ -49,7 +49,7 @@ fn state(ingress: &Ingress, session: Option<&IngressSession>) -> pb::IngressStat
         State::Complete => (Status::EndpointComplete, String::new()),
     };
 
-    // A webhook that was stored before `Rule::IngressSessions` has no session.
+    // A stored webhook may have no session.
     let start = match (session, &ingress.state) {
         (Some(session), _) => Some((&session.participant, session.started_at)),
         (None, State::Live { participant }) => Some((participant, ingress.since)),

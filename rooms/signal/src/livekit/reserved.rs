@@ -4,8 +4,8 @@
 pub const BOARD_TRACK: &str = "stoa.board";
 /// What the topics of the server's data messages begin with.
 pub const SERVER_TOPIC_PREFIX: &str = "stoa.";
-/// The events that the server announces. Other topics with its prefix are free: released versions
-/// forwarded them, and call pages use some.
+/// The events that the server announces. Other topics with its prefix are free: call pages and
+/// other clients use some.
 const SERVER_EVENTS: [&str; 8] = [
     "board",
     "door_changed",

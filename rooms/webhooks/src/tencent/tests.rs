@@ -3,7 +3,6 @@
 use platform_log::MemoryLog;
 use proto::{
     id::NodeId,
-    level::Level,
     recorded_file::{RecordedFile, RecordingSource},
     time::LogTime,
     utc::Utc,
@@ -101,8 +100,7 @@ fn a_receiver_gets_only_the_callbacks_that_it_names() {
 
 #[tokio::test]
 async fn a_file_has_the_size_and_query_of_its_own_session_and_of_no_later_one() {
-    let (memory, log) = MemoryLog::start(DOMAINS, NodeId(1), || NOW);
-    memory.set_level(Level::STORE);
+    let (_memory, log) = MemoryLog::start(DOMAINS, NodeId(1), || NOW);
     let feed = Feed {
         source: Some(Source { query: "user=ada".to_owned(), ..Source::default() }),
         video: Some(Video { codec: "h264".to_owned(), width: 160, height: 120 }),

@@ -46,7 +46,7 @@ async fn next_named(back_end: &mut BackEnd, name: &str) -> Value {
 #[tokio::test]
 async fn a_room_is_called_recorded_while_an_egress_takes_it() {
     let mut back_end = BackEnd::new(&[]).await;
-    let (_, log) = log_at(Level::RELEASE_0_4);
+    let (_, log) = memory_log();
     record_hall(&log).await;
     let webhooks = start(&[&back_end.url], &log);
     webhooks.registered().await;
@@ -66,7 +66,7 @@ async fn a_room_is_called_recorded_while_an_egress_takes_it() {
 #[tokio::test]
 async fn the_event_of_a_file_does_not_take_the_end_of_its_egress_back() {
     let mut back_end = BackEnd::new(&[]).await;
-    let (_, log) = log_at(Level::RELEASE_0_4);
+    let (_, log) = memory_log();
     record_hall(&log).await;
     let webhooks = start(&[&back_end.url], &log);
     webhooks.registered().await;

@@ -21,7 +21,6 @@ use platform_auth::fixtures::{KEY, NOW_S};
 use platform_log::MemoryLog;
 use proto::{
     id::NodeId,
-    level::Level,
     media::Source,
     recorded_file::RecordingSource,
     room::{self, RoomSettings, command::RoomAction},
@@ -102,10 +101,8 @@ async fn receive(State(state): State<Receiver>, headers: HeaderMap, body: Bytes)
     state.answers.lock().unwrap().pop().unwrap_or(StatusCode::OK)
 }
 
-fn log_at(level: Level) -> (Arc<MemoryLog>, LogClient) {
-    let (memory, log) = MemoryLog::start(DOMAINS, NodeId(1), || LogTime(NOW_S * 1_000));
-    memory.set_level(level);
-    (memory, log)
+fn memory_log() -> (Arc<MemoryLog>, LogClient) {
+    MemoryLog::start(DOMAINS, NodeId(1), || LogTime(NOW_S * 1_000))
 }
 
 fn start(urls: &[&str], log: &LogClient) -> Webhooks {
@@ -119,7 +116,7 @@ fn start(urls: &[&str], log: &LogClient) -> Webhooks {
 }
 
 fn webhooks(urls: &[&str]) -> Webhooks {
-    start(urls, &log_at(Level::JOBS).1)
+    start(urls, &memory_log().1)
 }
 
 async fn hall(log: &LogClient, action: RoomAction) {
@@ -220,7 +217,7 @@ async fn a_filter_holds_events_back_without_calling_them_lost() {
         let mut back_end = BackEnd::new(&[]).await;
         let config = Config { urls: vec![back_end.url.clone()], api_key: KEY.to_owned(), ..filter };
         let keys = platform_auth::fixtures::keys();
-        let webhooks = Webhooks::start(config, keys, &log_at(Level::JOBS).1).unwrap();
+        let webhooks = Webhooks::start(config, keys, &memory_log().1).unwrap();
         webhooks.notify(WebhookKind::TrackResumed, &fixtures::room("a"), None, None);
         webhooks.notify(WebhookKind::RoomFinished, &fixtures::room("a"), None, None);
 
@@ -236,7 +233,7 @@ async fn a_receiver_that_hangs_delays_neither_other_receivers_nor_other_rooms() 
     let mut slow = BackEnd::new(&[]).await;
     let mut good = BackEnd::new(&[]).await;
     slow.hold();
-    let webhooks = start(&[&slow.url, &good.url], &log_at(Level::BASE).1);
+    let webhooks = start(&[&slow.url, &good.url], &memory_log().1);
     for room in ["a", "b"] {
         webhooks.notify(WebhookKind::RoomStarted, &fixtures::room(room), None, None);
         webhooks.notify(WebhookKind::RoomFinished, &fixtures::room(room), None, None);
@@ -250,35 +247,29 @@ async fn a_receiver_that_hangs_delays_neither_other_receivers_nor_other_rooms() 
     until(|| webhooks.counts().sent == 4).await;
     webhooks.drain(Duration::ZERO).await;
     let counts = webhooks.counts();
-    assert_eq!((counts.sent, counts.dropped), (4, 4), "what is only in memory is given up");
+    assert_eq!((counts.sent, counts.dropped), (4, 0), "the rest stays in the outbox");
 }
 
 #[tokio::test]
 async fn an_event_that_cannot_be_delivered_grows_too_old() {
-    for level in [Level::BASE, Level::JOBS] {
-        let mut back_end = BackEnd::new(&[StatusCode::TOO_MANY_REQUESTS; 100]).await;
-        let now = Arc::new(AtomicU64::new(0));
-        let clock = Arc::clone(&now);
-        let (memory, log) =
-            MemoryLog::start(DOMAINS, NodeId(1), move || LogTime(clock.load(Ordering::Relaxed)));
-        memory.set_level(level);
-        let webhooks = start(&[&back_end.url], &log);
-        webhooks.notify(WebhookKind::RoomStarted, &fixtures::room("a"), None, None);
-        back_end.next().await;
-        now.store((LogTime(0) + outbox::AGE_MAX).0, Ordering::Relaxed);
-        webhooks.drain(PATIENCE).await;
-        assert_eq!(
-            webhooks.counts(),
-            WebhookCounts { sent: 0, refused: 0, dropped: 1, set_aside: 0 }
-        );
-    }
+    let mut back_end = BackEnd::new(&[StatusCode::TOO_MANY_REQUESTS; 100]).await;
+    let now = Arc::new(AtomicU64::new(0));
+    let clock = Arc::clone(&now);
+    let (_memory, log) =
+        MemoryLog::start(DOMAINS, NodeId(1), move || LogTime(clock.load(Ordering::Relaxed)));
+    let webhooks = start(&[&back_end.url], &log);
+    webhooks.notify(WebhookKind::RoomStarted, &fixtures::room("a"), None, None);
+    back_end.next().await;
+    now.store((LogTime(0) + outbox::AGE_MAX).0, Ordering::Relaxed);
+    webhooks.drain(PATIENCE).await;
+    assert_eq!(webhooks.counts(), WebhookCounts { sent: 0, refused: 0, dropped: 1, set_aside: 0 });
 }
 
 #[tokio::test]
 async fn a_successor_repeats_the_unanswered_event_and_sends_what_happened_meanwhile() {
     let mut back_end = BackEnd::new(&[]).await;
     back_end.hold();
-    let (_, log) = log_at(Level::JOBS);
+    let (_, log) = memory_log();
     let first = start(&[&back_end.url], &log);
     first.registered().await;
     hall(&log, create()).await;
@@ -298,38 +289,25 @@ async fn a_successor_repeats_the_unanswered_event_and_sends_what_happened_meanwh
 }
 
 #[tokio::test]
-async fn nothing_is_lost_or_reordered_when_the_level_rises() {
+async fn events_before_the_registration_arrive_ahead_of_later_ones() {
     let mut back_end = BackEnd::new(&[]).await;
-    back_end.hold();
-    let (memory, log) = log_at(Level::BASE);
+    let (_, log) = memory_log();
     let webhooks = start(&[&back_end.url], &log);
     hall(&log, create()).await;
-    for _ in 0..300 {
-        webhooks.notify(WebhookKind::TrackResumed, &fixtures::room("hall"), None, None);
-    }
-    webhooks.flush().await;
-    let unanswered = back_end.json().await;
-    assert_eq!(log.state().jobs.all().count(), 0);
+    assert!(!webhooks.endpoints.are_registered(&log));
 
-    memory.set_level(Level::JOBS);
+    webhooks.registered().await;
     hall(&log, RoomAction::Close).await;
-    until(|| webhooks.endpoints.are_registered(&log)).await;
-    hall(&log, create()).await;
-    assert_eq!(back_end.json().await, unanswered);
-    back_end.release();
-    assert_eq!(back_end.names(300).await, ["track_resumed"; 300]);
-    assert_eq!(back_end.names(2).await, ["room_finished", "room_started"]);
+
+    assert_eq!(back_end.names(2).await, ["room_started", "room_finished"]);
     webhooks.drain(PATIENCE).await;
-    assert_eq!(
-        webhooks.counts(),
-        WebhookCounts { sent: 303, refused: 0, dropped: 0, set_aside: 0 }
-    );
+    assert_eq!(webhooks.counts(), WebhookCounts { sent: 2, ..WebhookCounts::default() });
 }
 
 #[tokio::test]
 async fn an_event_before_the_registration_reaches_old_and_new_receivers_once() {
     let (mut old, mut new) = (BackEnd::new(&[]).await, BackEnd::new(&[]).await);
-    let (_, log) = log_at(Level::JOBS);
+    let (_, log) = memory_log();
     start(&[&old.url], &log).drain(PATIENCE).await;
     let webhooks = start(&[&old.url, &new.url], &log);
     hall(&log, create()).await;
@@ -342,7 +320,7 @@ async fn an_event_before_the_registration_reaches_old_and_new_receivers_once() {
 #[tokio::test]
 async fn without_a_leader_a_node_starts_and_its_events_wait_in_a_bounded_queue() {
     let mut back_end = BackEnd::new(&[]).await;
-    let (memory, log) = log_at(Level::JOBS);
+    let (memory, log) = memory_log();
     memory.set_has_leader(false);
     let webhooks = start(&[&back_end.url], &log);
     for number in 0..UNSUBMITTED_MAX + 2 {
@@ -359,27 +337,24 @@ async fn without_a_leader_a_node_starts_and_its_events_wait_in_a_bounded_queue()
 
 #[tokio::test]
 async fn a_room_of_a_thousand_closes_without_a_loss() {
-    for level in [Level::BASE, Level::JOBS] {
-        let mut back_end = BackEnd::new(&[]).await;
-        let (_, log) = log_at(level);
-        hall(&log, create()).await;
-        for number in 0..1_000 {
-            let (sid, identity) = (format!("PA_{number}"), format!("{number}"));
-            let participant = Box::new(Participant::new(sid.into(), identity.into()));
-            hall(&log, RoomAction::Join { room_sid: "RM_1".into(), create: None, participant })
-                .await;
-        }
-        let webhooks = start(&[&back_end.url], &log);
-        webhooks.registered().await;
-        hall(&log, RoomAction::Close).await;
-        for remaining in (0..1_000).rev() {
-            let event = back_end.next().await.2;
-            assert_eq!(event.room.unwrap().num_participants, remaining);
-            let reason = event.participant.unwrap().disconnect_reason();
-            assert_eq!(reason, pb::DisconnectReason::RoomDeleted);
-        }
-        assert_eq!(back_end.names(1).await, ["room_finished"]);
+    let mut back_end = BackEnd::new(&[]).await;
+    let (_, log) = memory_log();
+    hall(&log, create()).await;
+    for number in 0..1_000 {
+        let (sid, identity) = (format!("PA_{number}"), format!("{number}"));
+        let participant = Box::new(Participant::new(sid.into(), identity.into()));
+        hall(&log, RoomAction::Join { room_sid: "RM_1".into(), create: None, participant }).await;
     }
+    let webhooks = start(&[&back_end.url], &log);
+    webhooks.registered().await;
+    hall(&log, RoomAction::Close).await;
+    for remaining in (0..1_000).rev() {
+        let event = back_end.next().await.2;
+        assert_eq!(event.room.unwrap().num_participants, remaining);
+        let reason = event.participant.unwrap().disconnect_reason();
+        assert_eq!(reason, pb::DisconnectReason::RoomDeleted);
+    }
+    assert_eq!(back_end.names(1).await, ["room_finished"]);
 }
 
 #[tokio::test]
@@ -410,7 +385,7 @@ async fn a_recording_has_its_released_fields() {
 
 #[tokio::test]
 async fn a_configuration_that_cannot_work_is_refused() {
-    let (_, log) = log_at(Level::JOBS);
+    let (_, log) = memory_log();
     let new = |url: &str, api_key: &str| {
         let config =
             Config { urls: vec![url.to_owned()], api_key: api_key.to_owned(), ..Config::default() };
@@ -432,7 +407,7 @@ async fn a_configuration_that_cannot_work_is_refused() {
 
 #[tokio::test]
 async fn a_stopping_node_writes_to_the_archive_at_once_and_a_failure_loses_nothing() {
-    let (_memory, log) = log_at(Level::JOBS);
+    let (_memory, log) = memory_log();
     let archive = ArchiveConfig { location: "logs".into(), ..ArchiveConfig::default() };
     let config = Config { archive, ..Config::default() };
     let webhooks = Webhooks::start(config, Keys::default(), &log).unwrap();

@@ -10,12 +10,12 @@ const JOINED: &str = "participant_joined";
 const FINISHED: &str = "room_finished";
 
 /// A back end with these answers, first first, that is sent the three events of a short call.
-async fn call(answers: &[StatusCode], level: Level, strict_order: bool) -> (BackEnd, Webhooks) {
+async fn call(answers: &[StatusCode], strict_order: bool) -> (BackEnd, Webhooks) {
     let back_end = BackEnd::new(&Vec::from_iter(answers.iter().rev().copied())).await;
     let (urls, api_key) = (vec![back_end.url.clone()], KEY.to_owned());
     let config = Config { urls, api_key, strict_order, ..Config::default() };
     let keys = platform_auth::fixtures::keys();
-    let webhooks = Webhooks::start(config, keys, &log_at(level).1).unwrap();
+    let webhooks = Webhooks::start(config, keys, &memory_log().1).unwrap();
     for kind in
         [WebhookKind::RoomStarted, WebhookKind::ParticipantJoined, WebhookKind::RoomFinished]
     {
@@ -27,7 +27,7 @@ async fn call(answers: &[StatusCode], level: Level, strict_order: bool) -> (Back
 #[tokio::test]
 async fn events_that_fail_while_a_later_one_is_taken_are_set_aside_and_can_be_sent_again() {
     let answers = [[BROKEN; 6].as_slice(), &[StatusCode::OK, BROKEN, BROKEN]].concat();
-    let (mut back_end, webhooks) = call(&answers, Level::RELEASE_0_4, false).await;
+    let (mut back_end, webhooks) = call(&answers, false).await;
     let first = back_end.json().await;
     assert_eq!(back_end.names(4).await, [STARTED; 4]);
     assert_eq!(back_end.names(4).await, [JOINED, FINISHED, STARTED, JOINED]);
@@ -53,7 +53,7 @@ async fn a_later_event_is_found_behind_many_that_the_filter_holds_back() {
     let exclude_events = vec![JOINED.to_owned()];
     let config = Config { urls, api_key, exclude_events, ..Config::default() };
     let keys = platform_auth::fixtures::keys();
-    let webhooks = Webhooks::start(config, keys, &log_at(Level::RELEASE_0_4).1).unwrap();
+    let webhooks = Webhooks::start(config, keys, &memory_log().1).unwrap();
     let notify = |kind| webhooks.notify(kind, &fixtures::room("a"), None, None);
     notify(WebhookKind::RoomStarted);
     for _ in 0..2 * worker::TURN_ENTRIES_MAX {
@@ -67,7 +67,7 @@ async fn a_later_event_is_found_behind_many_that_the_filter_holds_back() {
 
 #[tokio::test]
 async fn a_receiver_that_fails_at_everything_gets_all_in_order_when_it_recovers() {
-    let (mut back_end, webhooks) = call(&[BROKEN; 7], Level::RELEASE_0_4, false).await;
+    let (mut back_end, webhooks) = call(&[BROKEN; 7], false).await;
     assert_eq!(back_end.names(7).await[4..], [STARTED, JOINED, FINISHED]);
     assert_eq!(back_end.names(3).await, [STARTED, JOINED, FINISHED]);
     assert_eq!(webhooks.counts().set_aside, 0);
@@ -76,7 +76,7 @@ async fn a_receiver_that_fails_at_everything_gets_all_in_order_when_it_recovers(
 #[tokio::test]
 async fn the_next_node_tries_what_is_set_aside_unasked() {
     let answers = [[BROKEN; 5].as_slice(), &[StatusCode::OK, BROKEN]].concat();
-    let (mut back_end, first) = call(&answers, Level::RELEASE_0_4, false).await;
+    let (mut back_end, first) = call(&answers, false).await;
     assert_eq!(back_end.names(8).await[5..], [JOINED, STARTED, FINISHED]);
     first.drain(PATIENCE).await;
 
@@ -85,15 +85,10 @@ async fn the_next_node_tries_what_is_set_aside_unasked() {
 }
 
 #[tokio::test]
-async fn no_event_is_passed_if_the_receiver_is_busy_the_order_is_strict_or_the_level_is_low() {
-    let check = async |status, level, strict_order| {
-        let (mut back_end, _webhooks) = call(&[status; 5], level, strict_order).await;
+async fn no_event_is_passed_if_the_receiver_is_busy_or_the_order_is_strict() {
+    let check = async |status, strict_order| {
+        let (mut back_end, _webhooks) = call(&[status; 5], strict_order).await;
         assert_eq!(back_end.names(6).await, [STARTED; 6]);
     };
-    tokio::join!(
-        check(StatusCode::SERVICE_UNAVAILABLE, Level::RELEASE_0_4, false),
-        check(BROKEN, Level::RELEASE_0_4, true),
-        check(BROKEN, Level::JOBS, false),
-        check(BROKEN, Level::BASE, false),
-    );
+    tokio::join!(check(StatusCode::SERVICE_UNAVAILABLE, false), check(BROKEN, true),);
 }

@@ -25,7 +25,6 @@ use proto::{
         outputs::FILES_MAX,
     },
     id::EgressId,
-    level::Rule,
     recorded_file::{RecordedFile, RecordingSource, is_name_byte},
     time::LogTime,
 };
@@ -275,9 +274,6 @@ impl ExportWorker {
         let log = &self.catalog.log;
         let store = self.bucket(bucket)?;
         let mut key = export.key(container, number);
-        if !log.level().has(Rule::PathClaims) {
-            return made.put(store, &key).await.map(|()| key);
-        }
 
         // The egress's start has claimed only the key of its first file in the wanted container.
         let hash = PathHash::new(bucket, &key);

@@ -8,7 +8,7 @@ use live_core::record::Period;
 use live_origin::record::{
     Catalog, Guard, Label, OpenFile, Outline, Pieces, QueuedFile, RemoteFile, StoredFile,
 };
-use proto::{level::Rule, recorded_file::RecordedFile, store::View, time::LogTime};
+use proto::{recorded_file::RecordedFile, store::View, time::LogTime};
 use rooms_webhooks::WebhookKind;
 use state_storage::objects;
 use state_streams::{
@@ -26,10 +26,6 @@ use crate::{mint, withholding::withholds_recordings};
 type Answer<'a, T> = BoxFuture<'a, io::Result<T>>;
 
 impl Catalog for ClusterCatalog {
-    fn is_active(&self) -> bool {
-        self.log.level().has(Rule::StoredRecordings)
-    }
-
     fn is_writable(&self) -> bool {
         self.log.has_leader()
     }

@@ -11,7 +11,7 @@ use std::{
 use bytes::Bytes;
 use live_origin::record::{OpenFile, Progress};
 use parking_lot::Mutex;
-use proto::{id::NodeId, level::Rule};
+use proto::id::NodeId;
 use state_streams::recordings::{self, PartHeader, PartState, RecordingCommand};
 use tokio::{
     sync::watch,
@@ -92,7 +92,6 @@ impl FragmentSender<'_> {
     async fn run(mut self) {
         let store = self.catalog.store.clone();
         let mut hold = Some(store.hold_removal_while_writing());
-        self.catalog.log.until_rule(Rule::StoredRecordings).await;
 
         loop {
             let mirrored = self.catch_up().await;

@@ -22,7 +22,6 @@ use mesh::{Channel, Mesh};
 use platform_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError},
-    level::Rule,
     store::View,
 };
 use rooms_webhooks::Webhooks;
@@ -83,7 +82,6 @@ impl ClusterCatalog {
         let catalog = Arc::clone(self);
         let recordings = recordings.clone();
         spawn::task(self.stopping.clone().run_until_cancelled_owned(async move {
-            catalog.log.until_rule(Rule::StoredRecordings).await;
             tokio::join!(
                 recovery::run(&catalog, &recordings),
                 uploads::run(&catalog, &recordings),

@@ -16,7 +16,6 @@ use platform_http::{Error, Provenance, Reach};
 use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,
-    level::Rule,
     store::View,
     time::LogTime,
 };
@@ -87,12 +86,6 @@ impl Css {
         caller: &CssCaller<'_>,
         action: Action,
     ) -> Result<Value, Failure> {
-        // The log has no sessions yet, so that every stream would seem inactive.
-        if !self.context.log.level().has(Rule::StreamSessions) {
-            let cause = "the live streaming API needs feature level 4; finish the upgrade";
-            return Err(Failure::new("ResourceUnavailable", cause));
-        }
-
         for (field, stream) in action.streams() {
             let refused = |error| Failure::new("AuthFailure.UnauthorizedOperation", error);
             caller.reach.require(stream).map_err(|error| refused(error).within(field))?;

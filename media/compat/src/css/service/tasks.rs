@@ -1,7 +1,7 @@
 //! Carries out the actions of recording and of pulling.
 
 use live_service::{TimedPull, TimedRecording, timed::TimedTask};
-use proto::{id::StreamName, level::Rule};
+use proto::id::StreamName;
 use serde_json::{Value, json};
 
 use super::{Css, CssCaller, refusal};
@@ -21,11 +21,6 @@ impl Css {
         action: TaskAction,
     ) -> Result<Value, Failure> {
         let log = &self.context.log;
-        // An older node would not record a stream that is published to it.
-        if !log.level().has(Rule::TencentTasks) {
-            let cause = "tasks of recording and pulling need feature level 6; finish the upgrade";
-            return Err(Failure::new("ResourceUnavailable", cause));
-        }
         // Another node may have made the task a moment ago.
         log.linearizable().await?;
 

@@ -138,7 +138,6 @@ impl Signal {
         let reason = match refusal.code {
             ErrorCode::NotFound => Reason::NotFound,
             ErrorCode::TooMany => Reason::LimitExceeded,
-            ErrorCode::FeatureNotYet => Reason::NotAllowed,
             code => reason_of(code),
         };
         if reason == Reason::LimitExceeded {

@@ -292,9 +292,7 @@ pub(super) const fn reason_of(code: ErrorCode) -> Reason {
         ErrorCode::RoomNotFound | ErrorCode::ParticipantNotFound | ErrorCode::TrackNotFound => {
             Reason::NotFound
         }
-        ErrorCode::NotPermitted | ErrorCode::GrantMissing | ErrorCode::FeatureNotYet => {
-            Reason::NotAllowed
-        }
+        ErrorCode::NotPermitted | ErrorCode::GrantMissing => Reason::NotAllowed,
         ErrorCode::NameTooLong
         | ErrorCode::MetadataTooLarge
         | ErrorCode::TooManyTracks
