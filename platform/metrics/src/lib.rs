@@ -116,7 +116,6 @@ metrics! {
         Gauge stoa_tracks() "Tracks published here."
         Gauge stoa_subscriptions() "Subscriptions served here."
         Counter stoa_rooms_split_total() "Rooms split over nodes that cannot relay media."
-        Counter stoa_room_close_events_dropped_total() "Room closures that live chat missed at level 0."
         Counter stoa_revocations_refused_total() "Token revocations beyond the limit of a room or the cluster."
         Counter stoa_participant_forwards_refused_total() "Calls of ForwardParticipant beyond the limit of a participant."
         Counter stoa_room_links_refused_total() "Links beyond 16 of a room."
