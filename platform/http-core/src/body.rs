@@ -21,8 +21,11 @@ pub struct TooLarge;
 /// # Errors
 /// [`TooLarge`].
 pub async fn read(body: Body, limit: usize) -> Result<Bytes, TooLarge> {
+    // A buffer that grew would leave its smaller forms behind, and so take twice the memory.
+    let declared = usize::try_from(body.size_hint().lower()).unwrap_or(usize::MAX);
+    let mut read = Vec::with_capacity(if declared <= limit { declared } else { 0 });
+
     let mut stream = body.into_data_stream();
-    let mut read = Vec::new();
     while let Some(piece) = stream.next().await {
         let piece = piece.map_err(|_| TooLarge)?;
         if piece.len() > limit - read.len() {
