@@ -36,7 +36,7 @@ use crate::{
     peers::{self, TrustedProxies},
     proxy_faults,
     request_id::assign_request_id,
-    rest, route_aliases, web,
+    rest, web,
     whip::{self, host::StreamHost},
 };
 
@@ -237,7 +237,7 @@ pub(crate) fn with_layers(
         .fallback_service(crate::request_span::layer(routes))
         .layer(DefaultBodyLimit::max(body_bytes_max))
         .layer(middleware::from_fn_with_state(time_limit, enforce_timeout))
-        .layer(middleware::map_request(resolve_alias))
+        .layer(middleware::map_request(route_tencent_action))
         .layer(middleware::from_fn(assign_request_id))
         .layer(middleware::map_request(normalise_path))
         .layer(cors())
@@ -337,15 +337,12 @@ async fn normalise_path(request: Request) -> Request {
     with_path(request, &mended)
 }
 
-/// Routes a released path as its current name.
-async fn resolve_alias(request: Request) -> Request {
+/// Tencent Cloud's SDKs send every action to `/`, and name it in a header.
+async fn route_tencent_action(request: Request) -> Request {
     if request.uri().path() == "/" && request.headers().contains_key("x-tc-action") {
         return with_path(request, platform_http::rest::ACTIONS_PATH);
     }
-    match route_aliases::current_path(request.uri().path()) {
-        Some(path) => with_path(request, &path),
-        None => request,
-    }
+    request
 }
 
 /// Gives up on a request whose body or answer does not come. Uploads take as long as they take,
