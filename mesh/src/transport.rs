@@ -69,8 +69,7 @@ impl From<SerializerError<Infallible, Infallible>> for LinkError {
     }
 }
 
-pub(crate) const TOO_OLD: &str =
-    "one of the two programs is too old for the cluster's feature level";
+pub(crate) const TOO_OLD: &str = "one of the two programs is too old for the other, or for the cluster's feature level. Upgrade the older one. If it is more than one release behind, stop all nodes, install the new program on each, and start them again";
 
 /// Why a node closes the link of one that its membership lacks.
 pub(crate) const NOT_A_MEMBER: &str = "it is not a member";

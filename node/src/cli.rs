@@ -282,7 +282,14 @@ pub(crate) enum Level {
         data: Option<PathBuf>,
     },
     /// Remove the holds of all reachable nodes.
-    Release(Target),
+    Release {
+        #[command(flatten)]
+        target: Target,
+        /// Remove the hold from this data directory instead of asking a node; for a node that does
+        /// not start because of it.
+        #[arg(long)]
+        data: Option<PathBuf>,
+    },
     /// Raise the level now, if every node knows the next and none holds it.
     Raise(Target),
 }
@@ -408,21 +415,26 @@ impl Cluster {
             Self::Upgrade { target, options } => options.run(&target.client()?).await,
             Self::Restart { target, options } => options.restart_all(&target.client()?).await,
             Self::Jobs(target) => commands::jobs(&target.client()?).await,
-            Self::Level(Level::Hold { data: Some(data), .. }) => {
-                let dir = log::directory(data);
-                cluster_raft::set_hold(&dir, true)
-                    .with_context(|| format!("writing to the node's data in {}", dir.display()))?;
-                say(&format!("the node in {} holds the level", data.display()))
-            }
+            Self::Level(Level::Hold { data: Some(data), .. }) => set_hold(data, true),
+            Self::Level(Level::Release { data: Some(data), .. }) => set_hold(data, false),
             Self::Level(Level::Hold { target, .. }) => {
                 commands::level(&target.client()?, "hold").await
             }
-            Self::Level(Level::Release(target)) => {
+            Self::Level(Level::Release { target, .. }) => {
                 commands::level(&target.client()?, "release").await
             }
             Self::Level(Level::Raise(target)) => commands::level(&target.client()?, "raise").await,
         }
     }
+}
+
+/// Writes or removes the hold in a node's data directory.
+fn set_hold(data: &std::path::Path, is_held: bool) -> anyhow::Result<()> {
+    let dir = log::directory(data);
+    cluster_raft::set_hold(&dir, is_held)
+        .with_context(|| format!("writing to the node's data in {}", dir.display()))?;
+    let holds = if is_held { "holds" } else { "does not hold" };
+    say(&format!("the node in {} {holds} the level", data.display()))
 }
 
 impl Target {

@@ -15,7 +15,7 @@
 //! `book` the manual; `slides` the store of whiteboards; [`in_process`] a node for tests;
 //! `startup` what a node waits for before it is ready; `reference` the tests that generate pages of
 //! the manual; `init` the first configuration; `check` that command; `customers` the commands for
-//! keys and applications.
+//! keys and applications; `floor` the wait of a node whose data is from an older release.
 
 mod addresses;
 mod book;
@@ -29,6 +29,7 @@ mod defects;
 mod edge;
 mod failure;
 mod files;
+mod floor;
 mod host;
 pub mod in_process;
 mod init;

@@ -39,6 +39,8 @@ pub(crate) struct StartedLog {
     pub(crate) join: JoinService,
     /// The task that hands the log's events to their submitters and subscribers.
     pub(crate) dispatcher: JoinHandle<()>,
+    /// Whether the node began with the data of a cluster that had not reached the floor.
+    pub(crate) has_old_data: bool,
 }
 
 /// Starts the log. A new node with peers first waits until it has joined or founded a cluster.
@@ -55,6 +57,7 @@ pub(crate) async fn start(
     let local = local(config, addresses);
     let feed = (!config.chat.search_index_disabled).then(|| index.feed());
     let is_new = !cluster_raft::has_data(&local.dir)?;
+    let was_below_floor = cluster_raft::is_below_floor(&local.dir, &local.level)?;
     let accepts_lost_log = config.accepts_lost_log;
     let storage = config.store_settings()?;
     let mut config =
@@ -87,8 +90,10 @@ pub(crate) async fn start(
     if local.settings.lacks_peers() && cluster.quic().is_some() {
         spawn::task(report_missing_peers(cluster.clone()));
     }
+    // A node that still waits to be added has a folder, but no data of a cluster.
+    let has_old_data = was_below_floor && !cluster.members().is_empty();
     let join = JoinService::start(local, is_new, cluster.clone(), log.clone()).await?;
-    Ok(StartedLog { cluster, log, join, dispatcher })
+    Ok(StartedLog { cluster, log, join, dispatcher, has_old_data })
 }
 
 /// A node that has lost its log must not serve an empty cluster in the place of its own.

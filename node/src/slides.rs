@@ -9,9 +9,6 @@ use rooms_routes::SlideStore;
 use storage_store::{BlobStore, Collection, Redundancy, Store};
 use tokio::fs;
 
-/// The path that this code has in releases, which filters of the log name.
-const LOG_TARGET: &str = "gateway::rest::board::slides";
-
 struct SlideBlobs(BlobStore);
 
 pub(crate) fn kept_in(store: &Store) -> Arc<dyn SlideStore> {
@@ -52,6 +49,6 @@ async fn store(blobs: BlobStore, image: Bytes) -> Result<String, NodeError> {
 
 fn unwritable(error: &io::Error) -> NodeError {
     // No finding: the client gets the error.
-    tracing::warn!(target: LOG_TARGET, %error, "a slide cannot be written");
+    tracing::warn!(%error, "a slide cannot be written");
     ErrorCode::StorageUnavailable.into()
 }

@@ -10,6 +10,8 @@ use proto::error::{ErrorCode, NodeError, Retry};
 use storage_store::Store;
 use tokio_util::task::AbortOnDropHandle;
 
+use crate::floor;
+
 const RETRY_AFTER: Duration = Duration::from_secs(1);
 /// How often a running node asks its buckets whether its cluster was replaced.
 const SUCCESSOR_LOOK_EVERY: Duration = Duration::from_mins(5);
@@ -34,6 +36,7 @@ pub(crate) fn finish(
     AbortOnDropHandle::new(spawn::task(async move {
         let is_replaced = fence_if_replaced(&store, &cluster).await;
         let explain = |text| reason.set(Some(refusal(text)));
+        floor::until_reached(&cluster, explain).await;
         let is_new = join.until_placed(explain).await;
         store.until_replicated(is_new, explain).await;
         reason.set(None);

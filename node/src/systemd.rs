@@ -54,6 +54,11 @@ pub(crate) fn listening() {
     notify(&[Ready, Status("listening")]);
 }
 
+/// Reports that the process is alive, and what it waits for before it starts its services.
+pub(crate) fn waiting(reason: &str) {
+    notify(&[Watchdog, Status(&format!("not ready: {reason}"))]);
+}
+
 /// Reports the start of a drain, which may outlast the unit's stop timeout.
 pub(crate) fn stopping(drain: Duration) {
     notify(&[Stopping, Status("draining"), Custom(&extension(drain.saturating_add(GRACE)))]);

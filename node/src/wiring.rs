@@ -32,6 +32,7 @@ use crate::{
     chat_services::ChatServices,
     config::Config,
     failure::{self, ExitDeadline},
+    floor,
     host::{Host, SimulatedCluster},
     library::MediaService,
     log::StartedLog,
@@ -62,7 +63,7 @@ pub(crate) async fn serve(mut config: Config, host: Host) -> anyhow::Result<()> 
     let hangups = signal(SignalKind::hangup())?;
     let index = im_search::Index::default();
     let started = start_log(&config, &ips, &index, simulation, &mut signals).await?;
-    let Some(StartedLog { cluster, log, join, dispatcher }) = started else { return Ok(()) };
+    let Some(StartedLog { cluster, log, join, dispatcher, .. }) = started else { return Ok(()) };
     let _traces = platform_traces::Exporter::start(&config.otlp, &config.program, log.node().0)?;
     let shared = SharedSettings::start(&mut config, &log).await?;
     let webhooks = start_webhooks(&config, &shared, &log).await?;
@@ -94,9 +95,9 @@ pub(crate) async fn serve(mut config: Config, host: Host) -> anyhow::Result<()> 
     let probe = metrics.probe(live.registry(), &config)?;
     let admin = start_admin(&config, &shared, &cluster, log, &store, &process, probe, upkeep)?;
     let routes = metrics.router(webhooks.clone(), live.registry(), Arc::clone(&admin));
-    let extras = operator_endpoints(admin, join.endpoints(shared.keys.clone()), &live);
-    let (gateway, extras) = with_descriptions(gateway.with_operators(operators.clone()), extras);
-    let routes = routes.merge(extras).merge(library.routes()).merge(edge_routes(&live, &process));
+    let of_operators = operator_endpoints(admin, join.endpoints(shared.keys.clone()), &live);
+    let gateway = gateway.with_operators(operators.clone()).with_endpoints(of_operators);
+    let routes = routes.merge(library.routes()).merge(edge_routes(&live, &process));
     let mut http = HttpServer::spawn(gateway.clone(), listener, routes);
     let reloader = Reloader {
         shared,
@@ -129,7 +130,7 @@ pub(crate) async fn serve(mut config: Config, host: Host) -> anyhow::Result<()> 
     shut(&webhooks, &control, &cluster, &shards, threads).await
 }
 
-/// Starts the log, unless a stop signal comes first.
+/// Starts the log and waits until the node may serve its data, unless a stop signal comes first.
 async fn start_log(
     config: &Config,
     addresses: &[IpAddr],
@@ -139,10 +140,22 @@ async fn start_log(
 ) -> anyhow::Result<Option<StartedLog>> {
     let starting =
         Box::pin(systemd::while_starting(crate::log::start(config, addresses, index, simulation)));
-    tokio::select! {
-        started = starting => started.map(Some).context("starting the log"),
-        () = signals.next() => Ok(None),
+    let started = tokio::select! {
+        started = starting => started.context("starting the log")?,
+        () = signals.next() => return Ok(None),
+    };
+    if !started.has_old_data {
+        return Ok(Some(started));
     }
+
+    tokio::select! {
+        raised = floor::wait_before_serving(&started.cluster, config.http()) => raised?,
+        () = signals.next() => {
+            started.cluster.shutdown().await?;
+            return Ok(None);
+        }
+    }
+    Ok(Some(started))
 }
 
 /// Starts the store, and the task that keeps the node unready while the store lacks copies.
@@ -241,13 +254,6 @@ fn with_applications(
         Box::new(move || renditions.running()),
     );
     (gateway.with_endpoints(applications::endpoints(&api, &shared.applications)), reporter)
-}
-
-/// Lets the gateway document endpoints, and returns their routes. Inside its own REST API they
-/// would answer a wrong method with a problem, and they were released with an empty 405.
-fn with_descriptions(gateway: Gateway, mut endpoints: Endpoints<()>) -> (Gateway, axum::Router) {
-    let routes = std::mem::take(&mut endpoints.router);
-    (gateway.with_endpoints(endpoints), routes)
 }
 
 /// The routes for edges, which prefer a node that is ready.

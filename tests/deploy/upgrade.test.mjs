@@ -101,13 +101,13 @@ scenario("a program that does not start stops the upgrade, and the printed way b
 });
 
 scenario("a half-done upgrade is continued, and ends by naming the level that waits", {}, async ({ later }) => {
-  const older = (place) => Cluster.start(3, (id) => ({ ...place(id), env: { STOA_LEVEL_MAX: "0" } }));
+  const older = (place) => Cluster.start(3, (id) => ({ ...place(id), env: { STOA_LEVEL_MAX: "6" } }));
   const { supervisor, cluster } = await prepare(later, async (place) => ({ cluster: await older(place) }));
   for (const node of cluster.all) delete node.env.STOA_LEVEL_MAX;
   const [first, , third] = cluster.all;
   await until("a restart through another node", async () => (await admin(first, "POST", "/v1/nodes/3/restart?supervised=true")).status === 202);
   await until("node 3 to be upgraded", () => upgraded(third));
-  assert.match((await upgrade(first, "--supervised")).text, /level 0 of \d+: level \d+ comes in .*\n.*stoa cluster level hold/);
+  assert.match((await upgrade(first, "--supervised")).text, /level 6 of \d+: level \d+ comes in .*\n.*stoa cluster level hold/);
   assert.deepEqual([...supervisor.exits].sort(), [1, 2, 3]);
 });
 

@@ -5,13 +5,14 @@ import { readFile, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 
+import { backendToken, enroll } from "../harness/chat.mjs";
 import { Cluster, statusAt, stoa } from "../harness/cluster.mjs";
 import { StoaNode } from "../harness/node.mjs";
 import { scenario } from "../harness/scenario.mjs";
 import { adminToken } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
 
-const OLD = { STOA_LEVEL_MAX: "0" };
+const OLD = { STOA_LEVEL_MAX: "6" };
 const INCOMPATIBLE = 78;
 
 const level = (node, action) => stoa("cluster", "level", action, "--url", node.http);
@@ -61,12 +62,17 @@ scenario("a cluster refuses new commands until every node is upgraded and the le
   const cluster = later(await Cluster.start(3, (id) => ({ env: id === 1 ? OLD : {} })));
   const [first, second, third] = cluster.all;
   const backend = await adminToken(room);
-  const pin = () => ask(second, backend, "PUT", `/v1/rooms/${room}/notes/agenda`, { text: "upgrade" });
-  assert.equal((await ask(second, backend, "POST", "/twirp/livekit.RoomService/CreateRoom", { name: room })).status, 200);
-  await shows(second, /level 0 of \d+: node 1 runs/);
-  const refused = await pin();
-  assert.deepEqual([refused.status, refused.body.code], [409, 5011]);
-  assert.match(refused.body.detail, /node 1 runs/);
+  await enroll(second, ["ada", "bob"]);
+  await ask(second, backendToken(), "POST", "/v1/groups/import", { groups: [{ id: "team", owner: "ada" }] });
+  /** Hiding earlier messages from an imported member is a rule of level 7. */
+  async function importMember() {
+    const members = [{ user: "bob", joinedAt: 1_600_000_000_000 }];
+    return (await ask(second, backendToken(), "POST", "/v1/groups/team/members/import", { members })).body.rows[0];
+  }
+  await shows(second, /level 6 of \d+: node 1 runs/);
+  const refused = await importMember();
+  assert.equal(refused.name, "FeatureNotYet");
+  assert.match(JSON.stringify(refused), /node 1 runs/);
   await assert.rejects(level(second, "raise"), /node 1 runs/);
 
   await level(third, "hold");
@@ -75,17 +81,21 @@ scenario("a cluster refuses new commands until every node is upgraded and the le
   await assert.rejects(level(second, "raise"), /node 3 holds/);
   assert.match(await level(first, "release"), /comes in 2[34] h/);
   assert.match(await level(second, "raise"), /level (\d+) of \1:/);
-  assert.ok((await pin()).status < 300);
+  assert.equal((await importMember()).outcome, "created");
 
   const operator = (await stoa("token", "--identity", "operator", "--grants", "nodes")).trim();
   const { body: status } = await ask(second, operator, "GET", "/v1/nodes");
   for (const node of status.nodes) {
-    assert.deepEqual([node.program, node.levels, node.holds], [status.version, { lowest: 0, highest: status.level.current }, false]);
+    assert.deepEqual([node.program, node.levels, node.holds], [status.version, { lowest: 6, highest: status.level.current }, false]);
     assert.ok(node.applied > 0);
   }
   assert.match(await stoa("cluster", "jobs", "--url", second.http), /^kind +name +status +node +attempts +last error/);
   for (const route of ["GET /v1/jobs", "POST /v1/level/hold", "POST /v1/level/release", "POST /v1/level/raise"]) {
     assert.equal((await ask(second, backend, ...route.split(" "))).status, 403, route);
+  }
+
+  for (const [method, path, name] of [["PUT", "/v1/nodes", "MethodUnknown"], ["DELETE", "/v1/nodes/first", "MalformedRequest"]]) {
+    assert.equal((await ask(second, operator, method, path)).body.name, name, `${method} ${path}`);
   }
 
   await shows(first, /level (\d+) of \1:/);
@@ -94,6 +104,8 @@ scenario("a cluster refuses new commands until every node is upgraded and the le
   const { code, printed } = await first.failsToStart();
   assert.equal(code, INCOMPATIBLE);
   assert.match(printed, /needs feature level/);
+  first.env.STOA_LEVEL_MAX = "5";
+  assert.match((await first.failsToStart()).printed, /level_max is 5, but this program serves only from feature level 6/);
 });
 
 scenario("a single node is held before its upgrade, and keeps a backup when it is released", {}, async ({ later }) => {
@@ -101,7 +113,7 @@ scenario("a single node is held before its upgrade, and keeps a backup when it i
   await assert.rejects(stoa("cluster", "level", "hold", "--data", join(node.data, "typo")), /No such file/);
   await stoa("cluster", "level", "hold", "--data", join(node.data, "data"));
   await upgrade(node);
-  await shows(node, /level 0 of \d+: node 1 holds/);
+  await shows(node, /level 6 of \d+: node 1 holds/);
   await level(node, "release");
   await shows(node, /level (\d+) of \1:/);
   assert.match(`${await readdir(join(node.data, "data/cluster"))}`, /before-level-\d+\.backup/);

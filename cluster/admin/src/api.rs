@@ -3,17 +3,13 @@
 use std::sync::Arc;
 
 use axum::{
-    extract::{
-        FromRef,
-        rejection::{BytesRejection, PathRejection},
-    },
-    response::{IntoResponse, Response},
+    body::Bytes,
+    extract::{FromRef, Request},
 };
 use platform_http::{
-    Authenticator, Error,
+    Authenticator, Error, body,
     endpoint::{Endpoints, OperationSpec},
 };
-use proto::error::NodeError;
 use serde_json::{Map, Value};
 
 use crate::{
@@ -21,24 +17,14 @@ use crate::{
     webhook_routes,
 };
 
+/// The largest body of an operator's request, in bytes. All have a few short fields.
+const BODY_BYTES_MAX: usize = 64 << 10;
+
 /// The state of the endpoints.
 #[derive(Clone)]
 pub(crate) struct AdminApi {
     admin: Arc<Admin>,
     authenticator: Authenticator,
-}
-
-/// Why an operator's request is refused. Some routes were released with axum's own plain refusals
-/// of a path and a body.
-#[derive(Debug, thiserror::Error)]
-#[error(transparent)]
-pub enum Refusal {
-    /// Answered with problem details.
-    Problem(#[from] Error),
-    /// A parameter of the path has the wrong form.
-    Path(#[from] PathRejection),
-    /// The body is too large, or breaks off.
-    Body(#[from] BytesRejection),
 }
 
 /// The endpoints.
@@ -55,6 +41,15 @@ pub fn endpoints(admin: Arc<Admin>) -> Endpoints<()> {
         .merge(webhook_routes::endpoints())
         .with_state(AdminApi { admin, authenticator })
         .merge(public)
+}
+
+/// Reads the body of an operator's request.
+///
+/// # Errors
+/// It is too large, or breaks off.
+pub async fn read_body(request: Request) -> Result<Bytes, Error> {
+    let read = body::read(request.into_body(), BODY_BYTES_MAX).await;
+    read.map_err(|body::TooLarge| Error::TooLarge { limit: BODY_BYTES_MAX })
 }
 
 /// Documents the response of an operation that only begins its work with the status 202.
@@ -75,21 +70,5 @@ impl FromRef<AdminApi> for Arc<Admin> {
 impl FromRef<AdminApi> for Authenticator {
     fn from_ref(api: &AdminApi) -> Self {
         api.authenticator.clone()
-    }
-}
-
-impl From<NodeError> for Refusal {
-    fn from(error: NodeError) -> Self {
-        Self::Problem(error.into())
-    }
-}
-
-impl IntoResponse for Refusal {
-    fn into_response(self) -> Response {
-        match self {
-            Self::Problem(error) => error.into_response(),
-            Self::Path(rejection) => rejection.into_response(),
-            Self::Body(rejection) => rejection.into_response(),
-        }
     }
 }

@@ -4,22 +4,21 @@ use std::{fmt, sync::Arc};
 
 use axum::{
     Json,
-    body::Bytes,
-    extract::{FromRequest as _, Query, State, rejection::QueryRejection},
+    extract::{Query, State, rejection::QueryRejection},
     http::StatusCode,
 };
 use platform_http::{
     Caller, Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, Unread},
 };
-use proto::{error::NodeError, level::Rule, time::LogTime};
+use proto::{error::NodeError, time::LogTime};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_cluster::backups::{self, BackupCommand, BackupLocation, Backups, LocatedBackup};
 
 use crate::{
     Admin,
-    api::{AdminApi, Refusal},
+    api::{AdminApi, read_body},
     model::LastBackup,
     routes::malformed,
 };
@@ -183,8 +182,8 @@ async fn list(
 async fn record(
     State(admin): State<Arc<Admin>>,
     request: ApiRequest<Caller, Unread>,
-) -> Result<StatusCode, Refusal> {
-    let body = Bytes::from_request(request.into_http(), &()).await?;
+) -> Result<StatusCode, Error> {
+    let body = read_body(request.into_http()).await?;
     let LocationReport { cluster, index, sum, name, host, former_host, has_retention, failed } =
         serde_json::from_slice(&body).map_err(malformed)?;
     let texts =
@@ -198,7 +197,6 @@ async fn record(
     }
 
     let (backup, sum) = admin.verify_report(&cluster, index, &sum).await?;
-    admin.log.require_rule(Rule::BackupLocations)?;
     let command = if failed {
         // Finding: backupStopped.
         tracing::warn!(

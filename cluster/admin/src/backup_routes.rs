@@ -7,7 +7,7 @@ use std::{
 
 use axum::{
     body::{Body, Bytes},
-    extract::{FromRequest as _, Query, State, rejection::QueryRejection},
+    extract::{Query, State, rejection::QueryRejection},
     http::StatusCode,
     response::{IntoResponse as _, Response},
 };
@@ -27,14 +27,13 @@ use storage_store::Collection;
 
 use crate::{
     Admin,
-    api::{AdminApi, Refusal},
+    api::{AdminApi, read_body},
     cancellation::{WhileAwaited, run_while_awaited},
     model::{BackupReport, LastBackup},
     routes::{RETRY_AFTER, malformed, refused},
 };
 
-/// `true` if the rows have every write that was acknowledged before the request. Nodes before 0.4.0
-/// do not send it.
+/// `true` if the rows have every write that was acknowledged before the request.
 pub(crate) const CONFIRMED_HEADER: &str = "x-stoa-backup-confirmed";
 /// A backup leaves so much of the disk, which is a file of the log and as much again.
 const KEPT_FOR_LOG_BYTES: u64 = 128 << 20;
@@ -182,8 +181,8 @@ fn next_piece(scratch: ScratchFile) -> io::Result<Option<(Bytes, ScratchFile)>> 
 async fn record(
     State(admin): State<Arc<Admin>>,
     request: ApiRequest<Caller, Unread>,
-) -> Result<StatusCode, Refusal> {
-    let body = Bytes::from_request(request.into_http(), &()).await?;
+) -> Result<StatusCode, Error> {
+    let body = read_body(request.into_http()).await?;
     let BackupReport { cluster, index, sum, incomplete } =
         serde_json::from_slice(&body).map_err(malformed)?;
     let (backup, sum) = admin.verify_report(&cluster, index, &sum).await?;

@@ -18,10 +18,10 @@ pub struct BuildInfo {
 }
 
 impl BuildInfo {
-    /// Reads the output of `stoa --version`. Programs of level 0 print only their release.
+    /// Reads the output of `stoa --version`.
     pub(crate) fn parse(output: &str) -> Option<Self> {
         let line = output.lines().next()?.trim().strip_prefix("stoa ")?;
-        let (release, details) = line.split_once(" (").unwrap_or((line, "unknown, level 0)"));
+        let (release, details) = line.split_once(" (")?;
         let details: Vec<_> = details.strip_suffix(')')?.split(", ").collect();
         let detail = |name| details.iter().find_map(|detail| detail.strip_prefix(name));
         let build = detail("build ").map(|build| format!("+{build}")).unwrap_or_default();
@@ -60,8 +60,7 @@ mod tests {
     }
 
     #[test]
-    fn earlier_and_later_programs_are_understood_and_others_are_not() {
-        assert_eq!(BuildInfo::parse("stoa 0.0.0\n").unwrap().level, Level::BASE);
+    fn later_programs_are_understood_and_others_are_not() {
         let later = BuildInfo::parse("stoa 9.0.0 (abc, level 7, build 01, fips)\nmore\n").unwrap();
         assert_eq!((later.version.as_str(), later.level), ("9.0.0+01", Level(7)));
         for other in ["", "stoa ", "true (GNU coreutils) 9.1", "stoa 1 (abc, level x)"] {

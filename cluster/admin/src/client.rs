@@ -112,7 +112,7 @@ impl Client {
 
     pub(crate) async fn status(&self) -> anyhow::Result<Status> {
         let answer = self.ask(Method::GET, "/v1/nodes", None, Some(ANSWER_WITHIN)).await?;
-        Ok(serde_json::from_slice(&answer.bytes().await?)?)
+        Status::parse(&answer.bytes().await?)
     }
 }
 

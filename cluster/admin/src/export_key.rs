@@ -23,7 +23,7 @@ pub(crate) fn is_rewritten(key: &str) -> bool {
 }
 
 /// A key as a path segment or a query value. It is not percent-encoded, because proxies decode
-/// `%2F`, and the command of 0.3.0 puts a cursor into its query as it is.
+/// `%2F`.
 pub(crate) fn encode(key: &str) -> String {
     if is_name(key) { key.to_owned() } else { format!("~{}", hex::encode(key)) }
 }

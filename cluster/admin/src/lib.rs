@@ -42,7 +42,7 @@ mod upkeep_routes;
 mod webhook_routes;
 
 pub use self::{
-    api::{Refusal, endpoints},
+    api::{endpoints, read_body},
     build_info::BuildInfo,
     client::Client,
     faults::FAULT_KINDS,

@@ -1,4 +1,5 @@
-//! JSON bodies of the admin API. Fields that older nodes lack have defaults.
+//! JSON bodies of the admin API. A new field needs a default, because the commands also read the
+//! answers of the previous release.
 
 use cluster_health::verdict::{Finding, Severity};
 use proto::level::Level;
@@ -47,7 +48,7 @@ pub(crate) struct Node {
     /// Why it is not linked, if that is known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) trouble: Option<String>,
-    /// Its version. This and what follows is missing if it is not linked, or has no levels.
+    /// Its version. This and what follows is missing if it does not answer.
     pub(crate) program: Option<String>,
     /// The levels that its program knows.
     pub(crate) levels: Option<Levels>,
@@ -158,9 +159,8 @@ pub(crate) struct Status {
     /// The version of its program.
     #[serde(default)]
     pub(crate) version: String,
-    /// The severity of the worst finding. Nodes up to 0.4.0 leave this and the findings out.
-    #[serde(default)]
-    pub(crate) health: Option<Severity>,
+    /// The severity of the worst finding.
+    pub(crate) health: Severity,
     /// What is wrong, as in `GET /v1/health`. The worst comes first.
     #[serde(default)]
     pub(crate) findings: Vec<Advice>,
@@ -168,7 +168,7 @@ pub(crate) struct Status {
     #[serde(default)]
     pub(crate) warnings: Vec<String>,
     /// The feature level.
-    pub(crate) level: Option<LevelStatus>,
+    pub(crate) level: LevelStatus,
     /// Stored bytes and their copies. Its lists are empty if they were not counted in time.
     #[serde(default)]
     pub(crate) storage: Option<storage_store::Status>,
@@ -183,6 +183,22 @@ pub(crate) struct Status {
     /// take-over.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) may_be_clone: bool,
+}
+
+impl Status {
+    /// Reads a node's answer to `GET /v1/nodes`.
+    ///
+    /// # Errors
+    /// It is no status, or that of a cluster whose programs are all below the floor.
+    pub(crate) fn parse(answer: &[u8]) -> anyhow::Result<Self> {
+        let json: serde_json::Value = serde_json::from_slice(answer)?;
+        let highest = json.pointer("/level/highest").and_then(serde_json::Value::as_u64);
+        anyhow::ensure!(
+            highest >= Some(Level::FLOOR.0.into()),
+            "the node runs a program that is more than one release older than this command. To upgrade it, stop all nodes, install the new program on each, and start them again. Until then, use the commands of its own release"
+        );
+        Ok(serde_json::from_slice(answer)?)
+    }
 }
 
 /// A finding without the fields of its kind, so that a command reads those of later programs too.

@@ -106,15 +106,11 @@ pub(crate) fn show(status: &Status, base: &str) -> anyhow::Result<()> {
 
 /// Scripts look for lines that begin with `warning:`, so critical findings begin like that too.
 fn show_findings(status: &Status, base: &str) -> anyhow::Result<()> {
-    let Some(health) = status.health else {
-        return status.warnings.iter().try_for_each(|warning| say(&format!("warning: {warning}")));
-    };
-
     for Advice { name, severity, text, action, manual } in &status.findings {
         say(&format!("warning: {text} {action}"))?;
         say(&format!("  {name} ({}): {base}{manual}", severity.name()))?;
     }
-    say(&format!("health: {}", health.name()))
+    say(&format!("health: {}", status.health.name()))
 }
 
 fn show_storage(storage: &storage_store::Status) -> anyhow::Result<()> {
@@ -152,9 +148,7 @@ fn show_last_backup(status: &Status) -> anyhow::Result<()> {
 }
 
 pub(crate) fn show_level(status: &Status) -> anyhow::Result<()> {
-    let Some(LevelStatus { current, highest, waits_for }) = &status.level else {
-        return say(&format!("level 0: the program of node {} has no levels", status.node));
-    };
+    let LevelStatus { current, highest, waits_for } = &status.level;
     let reason = waits_for.as_deref().unwrap_or("no node knows a higher level");
     say(&format!("level {current} of {highest}: {reason}"))
 }

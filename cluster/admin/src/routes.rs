@@ -4,9 +4,8 @@ use std::{collections::BTreeMap, fmt::Display, path::PathBuf, sync::Arc};
 
 use axum::{
     Json,
-    body::Bytes,
     extract::{
-        FromRequest as _, Path, Query, State,
+        Path, Query, State,
         rejection::{PathRejection, QueryRejection},
     },
     http::StatusCode,
@@ -22,13 +21,12 @@ use platform_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
-    level::Rule,
 };
 use state_cluster::joins::{self, Joins};
 use storage_store::Store;
 
 use crate::{
-    api::{AdminApi, Refusal},
+    api::{AdminApi, read_body},
     model::{
         AddNodeRequest, Advice, Job, Jobs, LevelStatus, Levels, Node, RestartQuery, Status,
         VoterChange,
@@ -130,7 +128,7 @@ impl Admin {
             let reason = format!("node {} has joined with cluster.learner and never votes", node.0);
             return Err(unchanged(ChangeError::Refused(reason)));
         }
-        if role == Role::Learner && self.log.level().has(Rule::Standbys) {
+        if role == Role::Learner {
             self.log.submit::<Joins>(&joins::JoinCommand::StandDown(node)).await?;
         }
         Ok(())
@@ -198,7 +196,7 @@ async fn cluster_status(admin: &Admin) -> Status {
             to: to.iter().map(|node| node.0).collect(),
         }),
         version: admin.cluster.program().to_owned(),
-        health: Some(verdict.status),
+        health: verdict.status,
         warnings: findings.iter().map(|found| format!("{} {}", found.text, found.action)).collect(),
         findings,
         // `stoa backup` takes a node without this field for one that has no store.
@@ -207,16 +205,16 @@ async fn cluster_status(admin: &Admin) -> Status {
         trial: platform_outbound::trial::is_on(),
         may_be_clone: admin.store.may_be_clone(),
         nodes: status.nodes.into_iter().map(node).collect(),
-        level: Some(LevelStatus { current, highest, waits_for }),
+        level: LevelStatus { current, highest, waits_for },
     }
 }
 
 async fn add(
     State(admin): State<Arc<Admin>>,
     request: ApiRequest<Caller, Unread>,
-) -> Result<StatusCode, Refusal> {
+) -> Result<StatusCode, Error> {
     let by = request.caller.name().to_owned();
-    let body = Bytes::from_request(request.into_http(), &()).await?;
+    let body = read_body(request.into_http()).await?;
     let newcomer: AddNodeRequest = serde_json::from_slice(&body).map_err(malformed)?;
     let member = Member { address: newcomer.address, http: newcomer.http };
     let role = if newcomer.learner { Role::Learner } else { Role::Voter };

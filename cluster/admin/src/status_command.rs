@@ -37,7 +37,7 @@ impl StatusCommand {
     pub async fn run(&self, target: &Client) -> anyhow::Result<()> {
         let answer = target.ask(Method::GET, "/v1/nodes", None, Some(ANSWER_WITHIN)).await?;
         let answer = answer.bytes().await?;
-        let status: Status = serde_json::from_slice(&answer)?;
+        let status = Status::parse(&answer)?;
 
         if self.json {
             // As it came, with the fields that only a later program knows.
@@ -60,18 +60,8 @@ impl StatusCommand {
         }
 
         let of_keys = if refusals.is_empty() { Severity::Ok } else { Severity::Warning };
-        let health = health(&status).max(of_keys);
+        let health = status.health.max(of_keys);
         let fails_from = if self.strict { Severity::Warning } else { Severity::Critical };
         if health >= fails_from { Err(Unwell(health).into()) } else { Ok(()) }
-    }
-}
-
-/// A node up to 0.4.0 does not judge in its status.
-fn health(status: &Status) -> Severity {
-    match status.health {
-        Some(health) => health,
-        None if status.leader.is_none() => Severity::Critical,
-        None if status.warnings.is_empty() => Severity::Ok,
-        None => Severity::Warning,
     }
 }

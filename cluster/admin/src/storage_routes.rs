@@ -29,7 +29,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::{
     Admin,
-    api::{AdminApi, Refusal, answers_accepted},
+    api::{AdminApi, answers_accepted},
     export_key::{self, is_media, is_own},
     model::{ScrubStarted, UploadedPage, UploadedRecording},
     output::listed,
@@ -205,9 +205,9 @@ async fn remove(
     State(admin): State<Arc<Admin>>,
     (node, query): (Result<Path<u16>, PathRejection>, Result<Query<RemoveQuery>, QueryRejection>),
     request: ApiRequest<Caller, Unread>,
-) -> Result<StatusCode, Refusal> {
+) -> Result<StatusCode, Error> {
     let by = request.caller.name();
-    let Path(node) = node?;
+    let Path(node) = node.map_err(|error| malformed(error.body_text()))?;
     let Query(RemoveQuery { force }) = query.map_err(|error| malformed(error.body_text()))?;
     tracing::info!(node, by, force, "removing a node");
 

@@ -142,14 +142,13 @@ async fn begin(target: &Client, node: u16, task: UpkeepTask) -> anyhow::Result<U
     let path = format!("/v1/nodes/{node}/{}", task.command());
     let mut awaited = String::new();
     loop {
-        let (url, answer) = target.send(Method::POST, &path, None, Some(ANSWER_WITHIN)).await?;
+        let (_, answer) = target.send(Method::POST, &path, None, Some(ANSWER_WITHIN)).await?;
         let status = answer.status();
         let text = answer.text().await?;
         if status.is_success() {
             return Ok(serde_json::from_str(&text)?);
         }
 
-        ensure!(status != StatusCode::NOT_FOUND, "the program at {url} is older than 0.4.0");
         let cause = refusal(status, &text);
         ensure!(is_in_progress(&text), cause);
         if cause != awaited {

@@ -115,11 +115,8 @@ fn busy(node: NodeId, task: UpkeepTask) -> Error {
 
 fn unanswered(admin: &Admin, node: NodeId) -> Error {
     let is_linked = admin.cluster.mesh().peers().borrow().contains_key(&node);
-    let cause = if is_linked {
-        "does not answer: it is starting or overloaded, or its program is older than 0.4.0"
-    } else {
-        "is not reached"
-    };
+    let cause =
+        if is_linked { "does not answer: it is starting or overloaded" } else { "is not reached" };
     lasting(format!("node {} {cause}", node.0))
 }
 

@@ -11,7 +11,7 @@ use std::{
 
 use cluster_raft::{Role, Status};
 use futures_util::future::join_all;
-use proto::{id::NodeId, level::Rule};
+use proto::id::NodeId;
 use tokio::time::Instant;
 
 use crate::voters::Voters;
@@ -66,10 +66,9 @@ impl DeadVoterWatch {
         self.silences.observe(now, status.term, status.last, progress);
 
         let dead = self.silences.longer_than(self.dead_after, now);
-        let may_try = now >= self.next_try_at && log.level().has(Rule::Standbys);
         if dead.is_empty() {
             self.warned_of = None;
-        } else if may_try && status.joint.is_none() {
+        } else if now >= self.next_try_at && status.joint.is_none() {
             self.next_try_at = now + TRY_AGAIN_AFTER;
             if let Err(error) = self.replace_one(voters, &status, &dead).await {
                 // Finding: unreachable.

@@ -35,10 +35,10 @@ pub(crate) enum Method {
 pub(crate) async fn run(local: &Local, method: Method) -> anyhow::Result<()> {
     let http = TcpListener::bind(local.http).await;
     let http = http.with_context(|| format!("listening on {}", local.http))?;
-    let (reason, reasons) = watch::channel("asking its peers".to_owned());
+    let (reason, reasons) = watch::channel(in_no_cluster("asking its peers"));
     tokio::select! {
         found = search(local, method, &reason) => found,
-        () = health::serve(http, reasons) => bail!("the HTTP listener failed"),
+        () = health::serve_health(http, reasons) => bail!("the HTTP listener failed"),
     }
 }
 
@@ -50,7 +50,7 @@ async fn search(
     let member = loop {
         match local.advertised().await {
             Ok(advertised) => break advertised.member,
-            Err(error) => report(reason, format!("{error:#}")),
+            Err(error) => report(reason, &format!("{error:#}")),
         }
         sleep(ROUND_EVERY).await;
     };
@@ -85,11 +85,16 @@ pub(crate) fn check_peers(own: &str, peers: &[String], method: &Method) -> anyho
     Ok(())
 }
 
-fn report(shown: &watch::Sender<String>, reason: String) {
-    if *shown.borrow() != reason {
+fn report(shown: &watch::Sender<String>, reason: &str) {
+    let message = in_no_cluster(reason);
+    if *shown.borrow() != message {
         tracing::info!(reason, "waiting to join the cluster");
-        shown.send_replace(reason);
+        shown.send_replace(message);
     }
+}
+
+fn in_no_cluster(reason: &str) -> String {
+    format!("the node is in no cluster yet: {reason}")
 }
 
 struct Search<'a> {
@@ -112,7 +117,7 @@ impl Search<'_> {
                 tracing::info!("no peer has data; founding the cluster");
                 break;
             };
-            report(shown, reason);
+            report(shown, &reason);
             let is_refused = answers.values().any(|answer| matches!(answer, Answer::Refused(_)));
             sleep(if is_refused { REFUSED_PAUSE } else { ROUND_EVERY }).await;
             self.read_secret_again();

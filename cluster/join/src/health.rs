@@ -9,12 +9,12 @@ use tokio::{
     sync::watch,
 };
 
-/// Serves until it is dropped. Each response closes its connection, so that a proxy's next request
-/// reaches the started node.
-pub(crate) async fn serve(listener: TcpListener, reason: watch::Receiver<String>) {
+/// Answers `/healthz` with 200 and all other requests with 503 and `reason`, until it is dropped.
+/// Each response closes its connection, so that a proxy's next request reaches the started node.
+pub async fn serve_health(listener: TcpListener, reason: watch::Receiver<String>) {
     let close = || [(CONNECTION, "close")];
     let unready = move || {
-        let message = format!("the node is in no cluster yet: {}", *reason.borrow());
+        let message = reason.borrow().clone();
         let retry = Retry::After(Duration::from_secs(1));
         let error = NodeError { code: ErrorCode::NoLeader, message, retry };
         async move { (close(), platform_http::Error::from(error)) }

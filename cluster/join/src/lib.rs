@@ -37,6 +37,7 @@ pub use self::{
     cli::{TokenCommand, parse_ttl},
     credential::Token,
     founding::{forget_calls, refuse_founding_if_called},
+    health::serve_health,
     service::JoinService,
     settings::{JoinFlags, Local, Settings},
     startup::{check, prepare},

@@ -4,15 +4,15 @@ use std::time::Duration;
 
 use axum::{
     Json,
-    body::Bytes,
-    extract::{FromRef, FromRequest as _, Path, State, rejection::PathRejection},
+    extract::{FromRef, State},
     http::StatusCode,
 };
-use cluster_admin::Refusal;
+use cluster_admin::read_body;
 use platform_auth::Keys;
 use platform_http::{
     Authenticator, Caller, Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, Right, Unread},
+    rest::PathParameters,
 };
 use proto::{
     error::{ErrorCode, NodeError},
@@ -111,17 +111,15 @@ impl JoinService {
 async fn create(
     State(JoinApi { service, authenticator }): State<JoinApi>,
     request: ApiRequest<Caller, Unread>,
-) -> Result<Json<Created>, Refusal> {
+) -> Result<Json<Created>, Error> {
     let caller = request.caller.clone();
-    let body = Bytes::from_request(request.into_http(), &()).await?;
+    let body = read_body(request.into_http()).await?;
     caller.require_node_admin()?;
     let limits =
         if body.is_empty() { Ok(Limits::default()) } else { serde_json::from_slice(&body) };
     let Limits { uses, ttl_seconds } =
         limits.map_err(|error| NodeError::new(ErrorCode::MalformedRequest, error))?;
     let log = &service.log;
-    // Before the node makes a CA and opens a port for nothing.
-    log.require_rule(Rule::JoinTokens)?;
     let (token, digest) = mint(&service)
         .await
         .map_err(|error| NodeError::new(ErrorCode::ClusterUnchanged, format!("{error:#}")))?;
@@ -132,7 +130,7 @@ async fn create(
         uses_left: (uses > 0).then_some(uses),
     };
     let provenance = authenticator.provenance(&caller);
-    log.submit_for::<Joins>(&provenance, &JoinCommand::Create(row)).await.map_err(Error::from)?;
+    log.submit_for::<Joins>(&provenance, &JoinCommand::Create(row)).await?;
     let id = hex::encode(token.id);
     tracing::info!(id, uses, ttl_seconds, by = caller.name(), "join token created");
     Ok(Json(Created { id, token: token.reveal(), address: service.address() }))
@@ -166,13 +164,13 @@ async fn list(
 
 async fn revoke(
     State(JoinApi { service, .. }): State<JoinApi>,
-    id: Result<Path<String>, PathRejection>,
+    id: Result<PathParameters<String>, Error>,
     ApiRequest { caller, .. }: ApiRequest<Caller, Unread>,
-) -> Result<StatusCode, Refusal> {
-    let Path(id) = id?;
+) -> Result<StatusCode, Error> {
+    let PathParameters(id) = id?;
     caller.require_node_admin()?;
     let revocation = JoinCommand::Revoke(unhex(&id).ok_or(Error::NotFound)?);
-    service.log.submit::<Joins>(&revocation).await.map_err(Error::from)?;
+    service.log.submit::<Joins>(&revocation).await?;
     tracing::info!(id, by = caller.name(), "join token revoked");
     Ok(StatusCode::NO_CONTENT)
 }

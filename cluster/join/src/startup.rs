@@ -65,6 +65,7 @@ pub fn check(local: &Local) -> anyhow::Result<()> {
     let Local { settings, dir, .. } = local;
     check_identity_files(local)?;
     check_learner(local)?;
+    cluster_raft::check_hold(dir, &local.level)?;
     if let Some(folder) = settings.certificates() {
         let node = settings.first_id();
         check_owner(dir, node)?;

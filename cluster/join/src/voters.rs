@@ -8,7 +8,7 @@ use std::{
 use anyhow::{Context as _, ensure};
 use cluster_raft::{ClusterHandle, Nodes, Role};
 use platform_log::LogClient;
-use proto::{id::NodeId, level::Rule};
+use proto::id::NodeId;
 use state_cluster::joins::{self, JoinCommand, Joins};
 use tokio::{
     sync::{Mutex, MutexGuard},
@@ -72,10 +72,8 @@ impl Voters {
         // Two voters can spare neither, so a far third one is better than none.
         let is_needed = inherits || count(&self.cluster.status().nodes) == 2;
         let is_near = is_needed || self.is_newcomer_near(node).await;
-        // Without standbys, nothing would remember a node when a vote becomes free.
-        let has_standbys = self.log.level().has(Rule::Standbys);
 
-        let may_replace = self.replaces_dead && has_standbys && is_near && !inherits;
+        let may_replace = self.replaces_dead && is_near && !inherits;
         let nodes = self.cluster.status().nodes;
         let planned = takeover(&nodes, &self.log.reachable(), node, is_full, has_waited);
         match planned.filter(|_| may_replace) {
@@ -92,7 +90,7 @@ impl Voters {
             None => {}
         }
 
-        if (is_full || !is_near) && has_standbys {
+        if is_full || !is_near {
             self.log.submit::<Joins>(&JoinCommand::StandBy(node)).await?;
             tracing::info!(
                 node = node.0,
@@ -187,8 +185,7 @@ impl Voters {
         Ok(measured.filter(|(_, longest)| cluster.is_near(*longest)).collect())
     }
 
-    /// Only what is measured counts against a new node: it may not have all its links yet, and an
-    /// older program does not answer.
+    /// Only what is measured counts against a new node: it may not have all its links yet.
     async fn is_newcomer_near(&self, node: NodeId) -> bool {
         if self.cluster.round_trip_if_near(node).is_none() {
             return false;

@@ -14,7 +14,7 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 pub struct Hello {
     /// The program's version.
     pub program: String,
-    /// The lowest level that it can run.
+    /// The lowest level at which it serves.
     pub lowest: Level,
     pub highest: Level,
     /// The level of its rows.
@@ -27,7 +27,7 @@ pub struct Hello {
     pub applied: Option<u64>,
 }
 
-/// Asks a node. A program of level 0 closes the stream.
+/// Asks a node.
 pub(crate) async fn ask(links: &RpcClient, node: NodeId) -> Result<Hello, LinkError> {
     links.call(node, Service::Hello, &(), ANSWER_WITHIN).await
 }

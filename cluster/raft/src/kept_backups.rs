@@ -21,7 +21,7 @@ const OUTVOTED: &str = "outvoted-";
 /// Why a backup is kept.
 #[derive(Clone, Copy)]
 pub(crate) enum Occasion {
-    /// A single node raises its feature level to this one.
+    /// The feature level rises to this one without the waiting time.
     BeforeLevel(Level),
     /// The rows, which reach to this index, are discarded because most voters have others.
     Outvoted(u64),

@@ -2,6 +2,9 @@
 //!
 //! A program that is too old has three ways in, and each is barred: data by a marker folder (here),
 //! links by ALPN (`mesh`), snapshots and backups by their magic (`store::row_file`).
+//!
+//! Data that is too old is not barred. It is replayed by its own rules, and the first leader then
+//! raises it to the floor (`upgrade`). The links admit only programs that know the floor.
 
 use std::{
     fs, io,
@@ -22,7 +25,9 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use crate::{
+    error::StartError,
     file::{sync_dir, write_durably},
+    owner::has_data,
     skip::CommandName,
 };
 
@@ -32,7 +37,7 @@ const LEVEL_KEY: &[u8] = &[space::CLUSTER, b'l'];
 /// it, tries to delete it as a stray file and exits.
 pub(crate) const MARKER_PREFIX: &str = "needs-level-";
 const MARKER_DIR: &str = "snapshot";
-/// A file and not an entry: a cluster at level 0 must be able to hold.
+/// A file and not an entry, so that it can be written while the node is stopped.
 const HOLD_FILE: &str = "level-hold";
 
 /// A node's settings for upgrades.
@@ -40,6 +45,9 @@ const HOLD_FILE: &str = "level-hold";
 pub struct LevelOptions {
     /// The program's version, shown to operators. It decides nothing.
     pub program: String,
+    /// The lowest level at which this node serves, and which its peers must know. Only tests lower
+    /// it, to write data as an older program did.
+    pub floor: Level,
     /// The highest level that this node accepts.
     pub highest: Level,
     /// How long all nodes must have been linked and known a level before the leader raises to it.
@@ -54,6 +62,7 @@ impl Default for LevelOptions {
     fn default() -> Self {
         Self {
             program: env!("CARGO_PKG_VERSION").to_owned(),
+            floor: Level::FLOOR,
             highest: Level::MAX,
             raise_after: Duration::from_hours(24),
             skip_entries: Vec::new(),
@@ -103,11 +112,16 @@ pub enum Incompatible {
         "the stored rows are unreadable ({0}): run the program that wrote them or a newer one, or restore a backup"
     )]
     Rows(String),
-    /// A program without levels ran here while the raise was committed.
+    /// The operator holds the data at a level at which this program does not serve.
     #[error(
-        "an older program skipped the raise of the feature level in log entry {0} on this node, so its rows differ: remove the node and add a new one with empty data"
+        "this node holds its data at feature level {held}, and this program needs level {floor} or higher. To keep the level, run the previous program. To upgrade, run `stoa cluster level release --data` with this node's data directory, and start it again"
     )]
-    MissedRaise(u64),
+    Held {
+        /// The data's level.
+        held: Level,
+        /// The program's lowest.
+        floor: Level,
+    },
 }
 
 /// The level's row.
@@ -132,6 +146,31 @@ impl LevelRow {
 
 pub(crate) fn check(needed: Level, highest: Level) -> Result<(), Incompatible> {
     if needed > highest { Err(Incompatible::Level { needed, highest }) } else { Ok(()) }
+}
+
+/// Whether a node's folder ([`crate::Config::dir`]) has data that is still below the floor.
+///
+/// # Errors
+/// The folder cannot be read.
+pub fn is_below_floor(dir: &Path, options: &LevelOptions) -> io::Result<bool> {
+    Ok(has_data(dir)? && marked(dir)? < options.floor)
+}
+
+/// Refuses a folder that is held below the floor. It writes nothing, so the previous program can
+/// still run there.
+///
+/// # Errors
+/// [`Incompatible::Held`], or the folder cannot be read.
+pub fn check_hold(dir: &Path, options: &LevelOptions) -> Result<(), StartError> {
+    if is_below_floor(dir, options)? && is_held(dir) {
+        return Err(Incompatible::Held { held: marked(dir)?, floor: options.floor }.into());
+    }
+    Ok(())
+}
+
+/// In doubt it is held: a raise cannot be undone.
+fn is_held(dir: &Path) -> bool {
+    dir.join(HOLD_FILE).try_exists().unwrap_or(true)
 }
 
 /// Durably marks a data folder as needing a level. Call it before writing anything of that level.
@@ -213,9 +252,12 @@ impl LocalLevel {
         mark(&self.dir, level)
     }
 
-    /// In doubt it is held: a raise cannot be undone.
     pub(crate) fn is_held(&self) -> bool {
-        self.dir.join(HOLD_FILE).try_exists().unwrap_or(true)
+        is_held(&self.dir)
+    }
+
+    pub(crate) fn is_below_floor(&self) -> bool {
+        self.get() < self.options.floor
     }
 
     /// Fails the node, and returns the reason as an error to pass up.

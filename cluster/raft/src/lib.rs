@@ -101,7 +101,7 @@ pub use self::{
     hello::Hello,
     integrity::upkeep::{ReclaimStep, ScrubReport, UpkeepError},
     latency::{WRITE_BOUNDS_US, WriteLatency},
-    level::{Incompatible, LevelOptions, set_hold},
+    level::{Incompatible, LevelOptions, check_hold, is_below_floor, set_hold},
     location::{Advertised, Location, UnreachedAddress},
     member::{Member, Nodes, Role},
     membership::ChangeError,

@@ -267,10 +267,7 @@ impl MembershipManager {
     /// Refuses a newcomer that does not reach the cluster's level, before its id is used up. One
     /// that does not answer is kept out by the links if it turns out too old.
     async fn check_level(&self, node: NodeId, member: &Member) -> Result<(), ChangeError> {
-        let level = self.level.get();
-        if level == Level::BASE {
-            return Ok(());
-        }
+        let level = self.level.get().max(self.level.options.floor);
         let members = || addresses(&nodes(&self.membership()));
         let mut with_newcomer = members();
         with_newcomer.insert(node, member.address.clone());

@@ -46,7 +46,7 @@ use crate::{
         snapshot::{SnapshotFile, Snapshots, inspect},
         types::{RaftVote, Types, id_of, stored_vote},
     },
-    read_index::{Freshness, read_index},
+    read_index::read_index,
     upgrade::Upgrader,
 };
 
@@ -115,8 +115,8 @@ impl Server {
                 self.election(service, sender, receiver).await
             }
             Service::ReadIndex => {
-                let Some(request) = receiver.receive().await? else { return Ok(()) };
-                let index = read_index(raft, Freshness::decode(&request)?).await;
+                let Some(freshness) = receiver.receive_value().await? else { return Ok(()) };
+                let index = read_index(raft, freshness).await;
                 answer(sender, Ok::<_, LinkError>(index)).await
             }
             Service::Time => {

@@ -68,7 +68,7 @@ async fn close(folder: OpenFolder) {
 type Connected = (Arc<dyn Transport>, Option<Arc<QuicTransport>>, Incoming);
 
 fn connect(config: &Config, level: Level) -> Result<Connected, StartError> {
-    let levels = level..=config.level.highest;
+    let levels = level.max(config.level.floor)..=config.level.highest;
     let (quic, incoming) = match &config.link {
         LinkConfig::Memory(network) => {
             let (transport, incoming) = network.connect(config.node);
@@ -468,8 +468,14 @@ async fn begin(handle: &ClusterHandle, config: &Config) -> Result<(), StartError
     if handle.level() >= highest {
         return upgrader.name_cluster().await.map_err(|_| StartError::NoLeader);
     }
-    if is_founder && !upgrader.local.is_held() {
-        upgrader.commit(highest).await.map_err(|error| StartError::Bootstrap(error.to_string()))?;
+    if is_founder {
+        let first = if upgrader.local.is_held() { config.level.floor } else { highest };
+        if first > handle.level() {
+            upgrader
+                .commit(first)
+                .await
+                .map_err(|error| StartError::Bootstrap(error.to_string()))?;
+        }
     } else if upgrader.raise(config.level.raise_after).await.is_err() {
         tracing::info!(level = %handle.level(), reason = upgrader.obstacle(), "the feature level stays");
     }

@@ -53,8 +53,8 @@ pub async fn listen_for_members(address: SocketAddr, patience: Duration) -> Opti
     caller.ok().flatten()
 }
 
-/// Waits for a datagram that does not begin a join. Older programs do not knock, and neither does a
-/// member whose link to this node's last process has not timed out yet.
+/// Waits for a datagram that does not begin a join. It need not be a knock: a member whose link
+/// to this node's last process has not timed out yet sends none.
 async fn until_knock(socket: &tokio::net::UdpSocket) {
     let mut datagram = [0; HEADER_BYTES];
     while socket.recv(&mut datagram).await.is_ok() {

@@ -1,8 +1,8 @@
 //! TLS and transport settings of QUIC links.
 //!
 //! Each feature level has an ALPN protocol: `stoa/1` for level 0, `stoa/2` for level 1, and so on.
-//! A node offers those from its cluster's level to its program's highest, so the handshake with a
-//! program that is too old fails.
+//! A node offers those from its cluster's level to its program's highest, and none below the floor,
+//! so the handshake with a program that is too old fails.
 
 use std::{io, net::SocketAddr, ops::RangeInclusive, sync::Arc, time::Duration};
 

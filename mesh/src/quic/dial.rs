@@ -76,10 +76,8 @@ impl Links {
         let greeted = async {
             let said = greet(&connection, &hello(self.me, lane)).await;
             said.map_err(|error| error.to_string())?;
-            match self.introduce(node, &connection).await? {
-                Some(introduction) => self.admit_process(node, &connection, introduction).await,
-                None => Ok(()),
-            }
+            let introduction = self.introduce(node, &connection).await?;
+            self.admit_process(node, &connection, introduction).await
         };
         let greeted = greeted.await;
         match connection.close_reason() {

@@ -1,20 +1,15 @@
-//! Introductions: with [`Rule::Introductions`], both ends of a connection say which process they
-//! are and whose data they have.
+//! Introductions: both ends of a connection say which process they are and whose data they have.
 //!
 //! A certificate proves neither. It is copied with its machine, and outlives a restore.
 
 use std::{collections::BTreeMap, net::SocketAddr, time::Duration};
 
-use proto::{cluster::ClusterId, id::NodeId, level::Rule};
+use proto::{cluster::ClusterId, id::NodeId};
 use quinn::{Connection, VarInt};
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
-use super::{
-    Links,
-    config::{KEEP_ALIVE, negotiated_level},
-    dial::canonical,
-};
+use super::{Links, config::KEEP_ALIVE, dial::canonical};
 use crate::{clock, conflict::LinkConflict};
 
 /// Why a node closes the link of a second process with the id of a linked one.
@@ -84,11 +79,7 @@ impl Links {
         &self,
         node: NodeId,
         connection: &Connection,
-    ) -> Result<Option<Introduction>, String> {
-        if !negotiated_level(connection).is_some_and(|level| level.has(Rule::Introductions)) {
-            return Ok(None);
-        }
-
+    ) -> Result<Introduction, String> {
         let own = *self.introduction.lock();
         let other = exchange(connection, own).await.ok_or("peer did not introduce itself")?;
         if own.cluster.zip(other.cluster).is_some_and(|(own, other)| own != other) {
@@ -96,7 +87,7 @@ impl Links {
             self.note_conflict(LinkConflict::OtherCluster { node, address });
             return Err(refuse(connection, OTHER_CLUSTER));
         }
-        Ok(Some(other))
+        Ok(other)
     }
 
     /// Refuses a second process under one id while the first is alive.

@@ -80,7 +80,7 @@ struct Links {
     joins: OnceLock<join::Acceptor>,
     /// Answers the members of the cluster that this one was restored from.
     predecessors: OnceLock<join::Acceptor>,
-    /// From the cluster's feature level to this program's highest.
+    /// From the floor or the cluster's higher feature level to this program's highest.
     levels: watch::Sender<RangeInclusive<Level>>,
     incoming: mpsc::Sender<(NodeId, Stream)>,
     nodes: Mutex<BTreeMap<NodeId, String>>,
@@ -345,11 +345,7 @@ impl Links {
         if !self.admits(&self.nodes.lock(), node) {
             return Err(refuse(NOT_A_MEMBER));
         }
-        if let Some(introduction) = introduction {
-            self.admit_process(node, &connection, introduction)
-                .await
-                .map_err(|why| (why, false))?;
-        }
+        self.admit_process(node, &connection, introduction).await.map_err(|why| (why, false))?;
         Ok(Some((node, lane, connection)))
     }
 

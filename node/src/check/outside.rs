@@ -71,7 +71,7 @@ pub(super) async fn check(mut url: Url, config: &Config) -> anyhow::Result<()> {
     }
     let seen = validated.as_ref().ok().cloned().unwrap_or_default();
     report("API key", validated.map(|_| Outcome::Works("the node accepts it".to_owned())))?;
-    // A node of 0.4.0 does not tell.
+    // A proxy may drop the headers in which the node tells.
     if let Some(outcome) = visit.judge_proxy(&seen) {
         report("proxy", Ok(outcome))?;
     }

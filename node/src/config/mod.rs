@@ -44,6 +44,7 @@ use std::{
 
 use anyhow::{Context, bail};
 use live_core::srt::PASSPHRASE_BYTES;
+use proto::level::Level;
 use rustix::fs::{Access, access};
 use serde_json::Map;
 
@@ -271,10 +272,6 @@ impl Config {
         // Only an edge has no API keys.
         warnings.extend(self.key_settings().warning().filter(|_| !self.keys.is_empty()));
         warnings.extend(self.log.filter().ok().and_then(|filter| filter.warning));
-        let unknown = self.rtc.ice_servers.iter().flat_map(|server| server.unknown.keys());
-        warnings.extend(unknown.map(|key| {
-            format!("rtc.ice_servers.{key} is ignored: a server has urls, username and credential.")
-        }));
         if self.sip.is_enabled() && self.sip.port == Some(0) {
             let warning =
                 "sip.port is 0 or off, so SIP has a random port. Remove sip.secret to turn it off.";
@@ -359,6 +356,13 @@ impl Config {
 
     /// The checks that hold for a node and for an edge.
     fn check_values(&self) -> anyhow::Result<()> {
+        if self.level_max < Level::FLOOR {
+            bail!(
+                "level_max is {}, but this program serves only from feature level {} on: remove the key",
+                self.level_max,
+                Level::FLOOR
+            );
+        }
         secrets::check(self)?;
         self.key_settings().check()?;
         if self.source.ignores("applications") {
@@ -484,6 +488,7 @@ impl Config {
         let hours = self.cluster.level_after_h.map(|hours| Duration::from_hours(hours.into()));
         cluster_raft::LevelOptions {
             program: self.program.clone(),
+            floor: usual.floor,
             highest: self.level_max.min(usual.highest),
             raise_after: hours.unwrap_or(if self.dev { Duration::ZERO } else { usual.raise_after }),
             skip_entries: self.skip_entries.clone(),

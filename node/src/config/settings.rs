@@ -138,8 +138,8 @@ pub(crate) struct Config {
     /// The longest time, in seconds, that a stopping node waits for its participants to leave or
     /// to move to another node. In development mode it does not wait.
     pub(crate) drain_s: u64,
-    /// The highest feature level that the node admits to knowing. Lower it only to test a node as
-    /// if it were an older program.
+    /// The highest feature level that the node admits to knowing. Lower it by one to test a node as
+    /// if it were the previous release. A lower value is refused.
     pub(crate) level_max: Level,
     /// Where it was read from; not a key.
     #[serde(skip)]
@@ -224,7 +224,7 @@ pub(crate) struct Rtc {
 
 /// A server for NAT traversal.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(default)]
+#[serde(default, deny_unknown_fields)]
 pub(crate) struct IceServer {
     /// The server's URLs with their scheme, such as `turn:turn.example.org`.
     pub(crate) urls: Vec<String>,
@@ -232,9 +232,6 @@ pub(crate) struct IceServer {
     pub(crate) username: String,
     /// The password that clients give the server.
     pub(crate) credential: String,
-    /// Other keys. They cause a warning and no error, because released versions accept them.
-    #[serde(flatten)]
-    pub(super) unknown: BTreeMap<String, serde_json::Value>,
 }
 
 /// Defaults of rooms that do not say otherwise.

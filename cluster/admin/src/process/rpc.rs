@@ -65,7 +65,7 @@ impl Process {
         ask::<ProcessStatus>(&self.mesh, node, &request, ANSWER_WITHIN).await.is_some()
     }
 
-    /// The vitals of any node, if it answers. Older programs do not.
+    /// The vitals of any node, if it answers.
     pub(crate) async fn vitals_of(&self, node: NodeId) -> Option<Vitals> {
         if node == self.mesh.node() {
             // They include the free space of a disk, which may hang.
@@ -91,7 +91,7 @@ impl Process {
         join_all(members.into_iter().map(of_node)).await.concat()
     }
 
-    /// The upkeep of any node, if it answers. Programs up to 0.3.0 do not.
+    /// The upkeep of any node, if it answers.
     pub(crate) async fn upkeep_of(&self, node: NodeId) -> Option<UpkeepStatus> {
         if node == self.mesh.node() {
             return Some(self.upkeep()?.status());

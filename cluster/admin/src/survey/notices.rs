@@ -6,7 +6,7 @@ use std::{collections::BTreeSet, time::Duration};
 use cluster_health::verdict::Notice;
 use cluster_raft::{Role, Status};
 use conditions::Condition;
-use proto::{error::NodeError, id::NodeId, level::Rule};
+use proto::{error::NodeError, id::NodeId};
 
 use super::{Hellos, Learners};
 use crate::{Admin, output::listed};
@@ -123,11 +123,8 @@ impl Admin {
         let unconfirmed = self.cluster.unconfirmed_addresses();
         let locations = self.cluster.locations();
 
-        // Older programs are never located.
-        let can_be_located = |node: &NodeId| {
-            hellos.get(node).is_some_and(|hello| hello.highest.has(Rule::AddressChecks))
-        };
-        let unconfirmed = unconfirmed.iter().filter(|(node, _)| can_be_located(node));
+        // Only a member that answers can be located.
+        let unconfirmed = unconfirmed.iter().filter(|(node, _)| hellos.contains_key(node));
         let checking = unconfirmed.map(|(node, address)| {
             format!("Node {} seems to have moved to {address}, which is being checked.", node.0)
         });

@@ -13,13 +13,6 @@ pub(super) fn is_kubernetes(status: &Status) -> bool {
     processes.any(|process| process.supervisor == Supervisor::Kubernetes)
 }
 
-pub(super) fn by_hand(node: u16) -> String {
-    format!(
-        "node {node} runs a program of level 0 (commit 1633759), which cannot be restarted remotely. \
-         Restart the nodes on their machines, one at a time and the leader last. After each, wait until its /readyz answers 200"
-    )
-}
-
 pub(super) fn obstacles(status: &Status, obstacles: &[Obstacle]) -> String {
     let mut lines: Vec<_> = obstacles.iter().map(Obstacle::to_string).collect();
     lines.extend(is_kubernetes(status).then(|| KUBERNETES.to_owned()));
@@ -102,7 +95,7 @@ fn shell_word(word: String) -> String {
 
 /// How to keep the way back open, if a higher level waits.
 pub(super) fn level(status: &Status) -> Option<&'static str> {
-    status.level.as_ref()?.waits_for.as_ref()?;
+    status.level.waits_for.as_ref()?;
     let is_held = status.nodes.iter().any(|node| node.holds == Some(true));
     (!is_held).then_some("after that only a backup leads back; `stoa cluster level hold` defers it")
 }

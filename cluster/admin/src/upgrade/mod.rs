@@ -62,10 +62,8 @@ impl Upgrade {
     }
 
     async fn roll(&self, target: &Client, goal_of: fn(&Status) -> Goal) -> anyhow::Result<()> {
-        let first = target.status().await?;
-        if first.level.is_none() {
-            bail!("{}", advice::by_hand(first.node));
-        }
+        // Without this, a wrong address or key would be tried again until the timeout.
+        target.status().await?;
 
         // The goal comes from a status in which every node has answered, or it would skip one.
         let preflight = self.plan(target, goal_of, self.timeout().min(PREFLIGHT_WITHIN));

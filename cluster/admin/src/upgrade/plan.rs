@@ -60,10 +60,6 @@ pub(crate) enum Obstacle {
     Unreached(u16),
     #[error("node {0} is linked but does not answer")]
     Silent(u16),
-    #[error(
-        "node {0} does not tell its version. Programs of level 0 (commit 1633759) cannot be restarted remotely: restart it on its machine"
-    )]
-    Legacy(u16),
     #[error("node {node} is not ready: {reason}")]
     NotReady { node: u16, reason: String },
     /// The node ends this wait by itself, also if the copies stall.
@@ -84,9 +80,10 @@ pub(crate) enum Obstacle {
     )]
     LevelTooLow { node: u16, highest: Level, current: Level },
     #[error(
-        "the program on the disk of node {0} has level 0 and cannot report its readiness: restart it on its machine"
+        "the cluster is at feature level {0}, and a rolling upgrade starts from level {floor}. If its nodes know that level, run `stoa cluster level release` and `stoa cluster level raise` first. Otherwise stop all nodes, install the new program on each, and start them again",
+        floor = Level::FLOOR
     )]
-    LegacyOnDisk(u16),
+    BelowFloor(Level),
     #[error("the nodes have different programs on disk; install the same on all: {0}")]
     DisksDiffer(String),
     #[error(
@@ -110,7 +107,7 @@ impl Obstacle {
             Self::WrongVersion { .. }
                 | Self::Misconfigured { .. }
                 | Self::LevelTooLow { .. }
-                | Self::LegacyOnDisk(_)
+                | Self::BelowFloor(_)
                 | Self::DisksDiffer(_)
                 | Self::Unsupervised(_)
         )
@@ -123,6 +120,10 @@ pub(super) fn plan(
     goal: &Goal,
     is_supervised: bool,
 ) -> Result<Vec<Step>, Vec<Obstacle>> {
+    if *goal == Goal::Upgrade && status.level.current < Level::FLOOR {
+        return Err(vec![Obstacle::BelowFloor(status.level.current)]);
+    }
+
     let mut nodes: Vec<_> = status.nodes.iter().collect();
     let drains = |node: &Node| node.process.as_ref().is_some_and(|process| process.draining);
     nodes.sort_by_key(|node| (!drains(node), node.leads, is_voter(node), node.node));
@@ -145,7 +146,7 @@ fn step(
     goal: &Goal,
     is_supervised: bool,
 ) -> Result<Option<Step>, Obstacle> {
-    let process = process(status, node)?;
+    let process = process(node)?;
     if goal.is_met_by(process) {
         return check_ready(status, node.node, process).map(|()| None);
     }
@@ -153,9 +154,6 @@ fn step(
         check_ready(status, node.node, process)?;
     }
     check_comes_back(status, node.node, process, is_supervised)?;
-    if process.level_on_disk == Some(Level::BASE) {
-        return Err(Obstacle::LegacyOnDisk(node.node));
-    }
     Ok(process.version_on_disk.clone().map(|to| Step {
         node: node.node,
         leads: node.leads,
@@ -188,7 +186,7 @@ pub(crate) fn check_restart(
     is_supervised: bool,
 ) -> Result<&ProcessStatus, Obstacle> {
     let node = member(status, id)?;
-    let process = process(status, node)?;
+    let process = process(node)?;
     if process.draining {
         return Ok(process);
     }
@@ -208,11 +206,7 @@ pub(crate) fn check_restart(
 /// The new instance of a step's node, once it has the new version, is ready and has caught up.
 pub(super) fn check_done(status: &Status, step: &Step) -> Result<String, Obstacle> {
     let node = member(status, step.node)?;
-    let process = process(status, node).map_err(|obstacle| match obstacle {
-        // The link to a process that has just ended looks the same.
-        Obstacle::Legacy(node) => Obstacle::Unreached(node),
-        other => other,
-    })?;
+    let process = process(node)?;
     if process.instance == step.instance {
         return Err(Obstacle::StillRuns(step.node));
     }
@@ -236,7 +230,7 @@ fn check_comes_back(
         let reason = process.error_on_disk.clone().unwrap_or_default();
         return Err(Obstacle::Unusable { node, reason });
     };
-    let current = status.level.as_ref().map_or(Level::BASE, |level| level.current);
+    let current = status.level.current;
     if highest < current {
         return Err(Obstacle::LevelTooLow { node, highest, current });
     }
@@ -265,12 +259,10 @@ fn member(status: &Status, id: u16) -> Result<&Node, Obstacle> {
     status.nodes.iter().find(|node| node.node == id).ok_or(Obstacle::NoSuchNode(id))
 }
 
-fn process<'n>(status: &Status, node: &'n Node) -> Result<&'n ProcessStatus, Obstacle> {
-    let admits_legacy = status.level.as_ref().is_none_or(|level| level.current == Level::BASE);
+const fn process(node: &Node) -> Result<&ProcessStatus, Obstacle> {
     match &node.process {
         Some(process) => Ok(process),
         None if !node.linked => Err(Obstacle::Unreached(node.node)),
-        None if admits_legacy && node.program.is_none() => Err(Obstacle::Legacy(node.node)),
         None => Err(Obstacle::Silent(node.node)),
     }
 }

@@ -17,13 +17,14 @@ fn cluster(size: u16) -> Status {
         json!({
             "node": id, "address": "", "http": "", "role": "voter", "leads": id == 1,
             "linked": true, "applied": 100 - id, "instance": "first", "version": "0.2.0-rc.1+aa",
-            "commit": "a", "versionOnDisk": NEW, "commitOnDisk": "b", "levelOnDisk": 2,
+            "commit": "a", "versionOnDisk": NEW, "commitOnDisk": "b", "levelOnDisk": Level::MAX,
             "supervisor": "systemd", "draining": false, "drainSeconds": 60,
         })
     };
     let status = json!({
-        "node": 1, "leader": 1, "term": 1, "logBytes": 0, "storeBytes": 0,
-        "nodes": (1..=size).map(node).collect::<Vec<_>>(), "level": { "current": 1, "highest": 1 },
+        "node": 1, "health": "ok", "leader": 1, "term": 1, "logBytes": 0, "storeBytes": 0,
+        "nodes": (1..=size).map(node).collect::<Vec<_>>(),
+        "level": { "current": Level::FLOOR, "highest": Level::FLOOR },
     });
     serde_json::from_value(status).unwrap()
 }
@@ -68,7 +69,25 @@ fn an_unhealthy_cluster_is_left_alone() {
     refuses("node 2 is not ready: behind", |s| process(s, 2).not_ready = Some("behind".into()));
     refuses("node 3 is not reached", |s| (s.nodes[2].process, s.nodes[2].linked) = (None, false));
     refuses("node 3 is linked but", |s| s.nodes[2].process = None);
-    refuses("1633759", |s| (s.nodes[2].process, s.level) = (None, None));
+}
+
+#[test]
+fn a_cluster_below_the_floor_can_be_restarted_but_not_upgraded_node_by_node() {
+    let mut status = cluster(3);
+    status.level.current = Level::RELEASE_0_4;
+
+    let obstacles = plan(&status, &Goal::Upgrade, false).unwrap_err();
+    assert_eq!(obstacles, [Obstacle::BelowFloor(Level::RELEASE_0_4)]);
+    assert!(obstacles[0].is_permanent());
+    assert_eq!(plan(&status, &Goal::restart_all(&status), false).unwrap().len(), 3);
+}
+
+#[test]
+fn the_status_of_too_old_a_program_is_refused_with_the_step_to_take() {
+    for answer in [r#"{"node":1}"#, r#"{"node":1,"level":{"current":5,"highest":5}}"#] {
+        let refusal = Status::parse(answer.as_bytes()).unwrap_err().to_string();
+        assert!(refusal.contains("stop all nodes"), "{refusal}");
+    }
 }
 
 #[test]
@@ -76,7 +95,6 @@ fn a_node_that_would_not_come_back_stops_the_upgrade_before_it_begins() {
     refuses("does not run", |s| process(s, 1).level_on_disk = None);
     refuses("configuration: a key", |s| process(s, 1).configuration_error = Some("a key".into()));
     refuses("only a backup", |s| process(s, 1).level_on_disk = Some(Level::BASE));
-    refuses("its machine", |s| (process(s, 1).level_on_disk, s.level) = (Some(Level::BASE), None));
     refuses("--supervised", |s| process(s, 1).supervisor = Supervisor::Unknown);
 }
 

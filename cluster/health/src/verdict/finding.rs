@@ -229,7 +229,7 @@ impl Trouble {
             Self::NoSpareVoter => {
                 "Stop no other node until the missing ones are back or another has joined."
             }
-            Self::Silent { .. } => "It is overloaded or runs an older program. Look at its log.",
+            Self::Silent { .. } => "It is starting or overloaded. Look at its log.",
             Self::Draining { .. } => "Wait until it has stopped and started again.",
             Self::NotReady { .. } => "If this stays, look at its log.",
             Self::Behind { .. } => "Check its disk, its CPU and its network.",

@@ -43,7 +43,7 @@ pub struct Vitals {
     pub media_links_down: Vec<u16>,
     /// What is wrong with its configuration.
     pub warnings: Vec<String>,
-    /// What its parts know to be wrong. A node of 0.4.0 reports none.
+    /// What its parts know to be wrong.
     pub notices: Vec<Notice>,
     /// The open rooms of the cluster.
     pub rooms: u64,
@@ -74,7 +74,7 @@ pub struct Disk {
     /// What the node may still write.
     pub free_bytes: u64,
     pub size_bytes: u64,
-    /// The free bytes below which it counts as full. A node of 0.3.0 reports none.
+    /// The free bytes below which it counts as full.
     #[serde(default)]
     pub needed_bytes: u64,
 }

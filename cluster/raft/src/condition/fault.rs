@@ -136,7 +136,7 @@ impl fmt::Display for DataFault {
             }
             Self::Damaged { what, remedy } => write!(f, "Damage was found: {what}. {remedy}"),
             Self::Recovering { is_catching_up: false } => f.write_str(
-                "This node's log may be incomplete, so it waits for the other voters to say what it must have. Start those that are down, and upgrade those of 0.3.0.",
+                "This node's log may be incomplete, so it waits for the other voters to say what it must have. Start those that are down.",
             ),
             Self::Recovering { is_catching_up: true } => f.write_str(
                 "This node's log may be incomplete, so it catches up before it votes again. Stop no other node meanwhile.",

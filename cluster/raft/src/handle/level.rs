@@ -24,6 +24,18 @@ impl ClusterHandle {
         self.shared.upgrader.obstacle()
     }
 
+    /// Whether this node has yet to apply the raise to the lowest level at which it serves.
+    #[must_use]
+    pub fn is_below_floor(&self) -> bool {
+        self.shared.upgrader.local.is_below_floor()
+    }
+
+    /// What a node below the floor waits for, as a sentence for operators.
+    #[must_use]
+    pub fn floor_obstacle(&self) -> String {
+        self.shared.upgrader.floor_obstacle(self.leader())
+    }
+
     /// This program's version.
     #[must_use]
     pub fn program(&self) -> &str {
@@ -42,7 +54,7 @@ impl ClusterHandle {
         !self.shared.upgrader.local.options.skip_commands.is_empty()
     }
 
-    /// Asks all members for their programs. Unlinked nodes and programs without levels are missing.
+    /// Asks all members for their programs. Those that do not answer are missing.
     pub async fn hellos(&self) -> BTreeMap<NodeId, Hello> {
         self.shared.upgrader.poll().await
     }

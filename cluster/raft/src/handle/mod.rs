@@ -13,7 +13,7 @@ use std::{
 
 use bytes::Bytes;
 use mesh::{Mesh, QuicTransport, RpcClient, Service};
-use proto::{id::NodeId, level::Rule, store::View, time::LogTime};
+use proto::{id::NodeId, store::View, time::LogTime};
 use tokio::{
     sync::{Mutex, mpsc, oneshot, watch},
     time::{Instant, timeout_at},
@@ -260,14 +260,6 @@ impl ClusterHandle {
     /// # Errors
     /// [`ChangeError`].
     pub async fn demote(&self, node: NodeId) -> Result<(), ChangeError> {
-        // An older leader would close the stream, which looks as if there were none.
-        let hellos = self.hellos().await;
-        let leader = self.leader().filter(|leader| *leader != self.node());
-        let hello = leader.and_then(|leader| hellos.get(&leader));
-        if hello.is_some_and(|hello| !hello.highest.has(Rule::Standbys)) {
-            let reason = "the leader's program cannot take a vote away: upgrade it first";
-            return Err(ChangeError::Refused(reason.to_owned()));
-        }
         self.change(Change::Demote { id: u64::from(node.0) }).await
     }
 
@@ -388,15 +380,10 @@ impl ClusterHandle {
     /// ahead.
     ///
     /// # Errors
-    /// There is no leader, or the feature level is too low.
+    /// There is no leader.
     pub async fn reset_log_time(&self) -> Result<Duration, ChangeError> {
         self.linearizable().await.map_err(|_| ChangeError::NoLeader)?;
         let leader = self.leader().ok_or(ChangeError::NoLeader)?;
-        if !self.level().has(Rule::TimeReset) {
-            let reason =
-                "log time can be set back from feature level 6 on: finish the upgrade first";
-            return Err(ChangeError::Refused(reason.to_owned()));
-        }
         let answer = self.shared.links.call(leader, Service::TimeReset, &(), RESET_TIMEOUT);
         let back = answer.await.unwrap_or(Err(ChangeError::NoLeader))?;
         self.linearizable().await.map_err(|_| ChangeError::NoLeader)?;

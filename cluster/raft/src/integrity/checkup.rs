@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use futures_util::future::join_all;
 use mesh::{LinkConflict, Mesh, Service};
 use openraft::async_runtime::watch::WatchReceiver;
-use proto::{id::NodeId, level::Rule};
+use proto::id::NodeId;
 
 use crate::{
     clock,
@@ -132,9 +132,7 @@ impl Checkups {
         tracing::error!(kind = fault.kind(), "{fault}");
 
         let is_outvoted = matches!(fault, DataFault::RowsDiffer { is_outvoted: true, .. });
-        // Without the rule, the others may be programs that answer no recovering node.
-        if !is_outvoted || self.condition.was_discarded || !self.level.get().has(Rule::NodeRecovery)
-        {
+        if !is_outvoted || self.condition.was_discarded {
             return;
         }
         if self.mark(Marker::Discard).await {
@@ -204,7 +202,6 @@ impl Checkups {
 
         let rpc = self.mesh.rpc();
         let leader = node_id(leader.node);
-        // Programs up to 0.3.0 give no answer to this.
         let checkup: Result<Checkup, _> =
             rpc.call(leader, Service::Checkup, &(), ANSWER_WITHIN).await;
         let is_me = |voter: &NodeId| *voter == self.mesh.node();
@@ -234,12 +231,11 @@ impl Checkups {
     fn is_refused_as_clone(&self) -> bool {
         let is_refusal =
             |conflict: &LinkConflict| matches!(conflict, LinkConflict::RefusedAsDuplicate { .. });
-        self.level.get().has(Rule::NodeRecovery)
-            && self.condition.transport.conflicts().iter().any(is_refusal)
+        self.condition.transport.conflicts().iter().any(is_refusal)
             && self.raft.metrics().borrow_watched().cluster_committed.is_none()
     }
 
-    /// The answers of some linked nodes. Programs up to 0.3.0 give none.
+    /// The answers of some linked nodes.
     async fn ask(&self, is_wanted: impl Fn(NodeId) -> bool) -> BTreeMap<NodeId, Checkup> {
         let linked = self.mesh.peers().borrow().clone();
         let nodes = linked.into_keys().filter(|node| *node != self.mesh.node() && is_wanted(*node));

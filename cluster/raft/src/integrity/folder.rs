@@ -3,11 +3,7 @@
 
 use std::{io, path::PathBuf, thread};
 
-use proto::{
-    cluster::ClusterId,
-    id::NodeId,
-    level::{Level, Rule},
-};
+use proto::{cluster::ClusterId, id::NodeId, level::Level};
 
 use crate::{
     condition::{cluster_id, recovery::Marker},
@@ -64,6 +60,7 @@ struct Parts<'a> {
 pub(crate) fn open(config: &Config) -> Result<OpenFolder, StartError> {
     // Before the log: recovery would cut off records that it does not know.
     level::check(level::marked(&config.dir)?, config.level.highest)?;
+    level::check_hold(&config.dir, &config.level)?;
     let mut parts = Parts::open(config)?;
     let checked = parts.check();
     if checked.is_err() {
@@ -385,10 +382,8 @@ impl<'a> Parts<'a> {
 
     /// Whether other voters can give back what this node has lost.
     fn may_recover(&self) -> io::Result<bool> {
-        let dir = &self.config.dir;
-        // Without the rule, they may be programs that answer no recovering node.
-        let has_witnesses = self.has_other_voters() && level::marked(dir)?.has(Rule::NodeRecovery);
-        Ok((has_witnesses && !self.has_last_copy) || Marker::read(dir)? == Marker::Recovering)
+        let has_witnesses = self.has_other_voters() && !self.has_last_copy;
+        Ok(has_witnesses || Marker::read(&self.config.dir)? == Marker::Recovering)
     }
 
     /// False also if neither the rows nor a snapshot tell: an only voter would wait for ever.

@@ -28,7 +28,7 @@ impl HeartbeatStream {
         node: NodeId,
         request: &impl Serialize,
     ) -> Result<A, LinkError> {
-        // Programs up to 0.3.0 end the stream after one answer.
+        // The stream has ended if its connection has, as after a restart of the node.
         if let Some(stream) = self.idle.get_mut().take()
             && let Ok(answer) = self.exchange(stream, request).await
         {
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_released_program_that_ends_each_stream_gets_every_heartbeat() {
+    async fn a_heartbeat_whose_stream_has_ended_is_sent_on_a_new_one() {
         let links = links_to_follower(1);
         let mut stream = HeartbeatStream::default();
         for request in ['a', 'b', 'c'] {

@@ -244,7 +244,7 @@ impl Client {
         }
     }
 
-    /// The current snapshot, if it is sound: a damaged one would stop an older program.
+    /// The current snapshot, if it is intact.
     async fn open_snapshot(&self) -> Result<File, LinkError> {
         let (snapshots, cluster) = (self.snapshots.clone(), self.condition.log.cluster());
         let opened = spawn::blocking(move || snapshots.open_verified(cluster)).await;

@@ -1,5 +1,10 @@
 //! The raise of the cluster's feature level. Every node polls the members, so that it can say what
 //! the next level waits for; the leader writes the entry.
+//!
+//! A level above the floor waits until all members have known it for a day, which leaves time to
+//! go back. Below the floor no node serves, so the first leader writes a backup and raises the
+//! level to the floor at once. A quorum is enough for that, because only programs that know the
+//! floor can link to this one.
 
 mod readiness;
 
@@ -8,6 +13,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use conditions::Condition;
 use futures_util::future::join_all;
 use mesh::{Mesh, Peers};
+use openraft::ReadPolicy;
 use parking_lot::Mutex;
 use proto::{
     id::NodeId,
@@ -23,7 +29,7 @@ use crate::{
     error::error_chain,
     hello::{self, Hello},
     kept_backups::{self, Occasion},
-    level::{Incompatible, LevelRow, LocalLevel, set_hold},
+    level::{LevelRow, LocalLevel, set_hold},
     log_time::ClusterClock,
     membership::{self, ChangeError, MembershipManager},
     raft::{CommandBatch, Raft, machine},
@@ -80,7 +86,7 @@ impl Upgrader {
             self.store.read(|view| (LevelRow::read(view), machine::header(view)))?;
         Ok(Hello {
             program: self.local.options.program.clone(),
-            lowest: Level::BASE,
+            lowest: self.local.options.floor,
             highest: self.local.options.highest,
             level: row.level,
             raised_at: row.index,
@@ -121,7 +127,12 @@ impl Upgrader {
     }
 
     fn next(&self, wait: Duration) -> Result<Level, Obstacle> {
-        self.readiness.lock().next(clock::instant(), self.local.get(), wait)
+        let readiness = self.readiness.lock();
+        let next = readiness.next(clock::instant(), self.local.get(), wait);
+        if self.local.is_below_floor() {
+            return next.or_else(|_| readiness.no_holder().map(|()| self.local.options.floor));
+        }
+        next
     }
 
     /// What the next level waits for, as of the last poll.
@@ -136,11 +147,34 @@ impl Upgrader {
         }
     }
 
+    /// What the raise to the floor waits for, as of the last poll.
+    pub(crate) fn floor_obstacle(&self, leader: Option<NodeId>) -> String {
+        let Some(leader) = leader else {
+            let links = self.links();
+            let unlinked = self.members().into_iter().filter(|node| !links.contains_key(node));
+            let transport = self.mesh.rpc().transport.clone();
+            let causes = unlinked.map(|node| {
+                let cause = transport.last_error(node).unwrap_or_else(|| "no answer".to_owned());
+                format!(". Node {} is not reached: {cause}", node.0)
+            });
+            let causes: String = causes.collect();
+            return format!("there is no leader until most voters run this program{causes}");
+        };
+
+        if self.readiness.lock().serves_below(leader, self.local.options.floor) {
+            return format!(
+                "node {} leads with an older program: run `stoa cluster level raise` there, or upgrade the other nodes",
+                leader.0
+            );
+        }
+        self.obstacle()
+    }
+
     /// Polls and raises until the cluster is at this program's highest level, and has its id.
     pub(crate) async fn run(self: Arc<Self>) {
         let wait = self.local.options.raise_after;
         loop {
-            self.detect_missed_raise(&self.poll().await);
+            self.poll().await;
             // The leader that raised the level may have died before its next entry.
             if self.raft.is_leader() {
                 let _deposed = self.name_cluster().await;
@@ -156,17 +190,6 @@ impl Upgrader {
             }
             let has_failed = self.backup_error.lock().is_some();
             sleep(if has_failed { BACKUP_AGAIN_AFTER } else { POLL_EVERY }).await;
-        }
-    }
-
-    /// A node that went back to level 0's program between the leader's last poll and the commit of
-    /// the raise has skipped that entry.
-    fn detect_missed_raise(&self, hellos: &BTreeMap<NodeId, Hello>) {
-        let Some(own) = hellos.get(&self.mesh.node()) else { return };
-        let is_missed =
-            |other: &&Hello| other.level > own.level && Some(other.raised_at) <= own.applied;
-        if let Some(other) = hellos.values().find(is_missed) {
-            self.local.stop(Incompatible::MissedRaise(other.raised_at));
         }
     }
 
@@ -186,15 +209,16 @@ impl Upgrader {
         let _turn = self.membership.turn().await?;
         let hellos = self.poll().await;
         let silent = self.members().into_iter().find(|node| !hellos.contains_key(node));
-        let next = self
-            .next(wait)
-            .and_then(|to| silent.map_or(Ok(to), |node| Err(Obstacle::Silent(node))));
+        let next = self.next(wait).and_then(|to| match silent {
+            Some(node) if to > self.local.options.floor => Err(Obstacle::Silent(node)),
+            Some(_) | None => Ok(to),
+        });
         let to = match next {
             Ok(to) => to,
             Err(Obstacle::Highest) => return Ok(()),
             Err(obstacle) => return Err(ChangeError::Refused(obstacle.to_string())),
         };
-        if hellos.len() == 1 {
+        if hellos.len() == 1 || self.local.is_below_floor() {
             self.keep_backup(to).await?;
         }
         self.commit(to).await
@@ -230,8 +254,12 @@ impl Upgrader {
         written.map_err(|_| ChangeError::NoLeader)?.map(drop).map_err(membership::refused)
     }
 
-    /// A single node has no waiting time, so this backup is its way back.
+    /// Keeps the way back from a raise that has had no waiting time.
     async fn keep_backup(&self, to: Level) -> Result<(), ChangeError> {
+        // A new leader may not have applied all that its predecessor acknowledged.
+        let applied = timeout(COMMIT_WITHIN, self.raft.ensure_linearizable(ReadPolicy::ReadIndex));
+        applied.await.ok().and_then(Result::ok).ok_or(ChangeError::NoLeader)?;
+
         let (store, dir) = (self.store.clone(), self.local.dir.clone());
         let kept = blocking(move || {
             let path = kept_backups::write(&store, &dir, Occasion::BeforeLevel(to))?;

@@ -15,7 +15,7 @@ pub(super) enum Obstacle {
     NoMembers,
     #[error("node {} is not reached: start it or remove it", .0.0)]
     Unlinked(NodeId),
-    #[error("node {} has not told its levels: upgrade it", .0.0)]
+    #[error("node {} is linked but does not answer: look at its log", .0.0)]
     Silent(NodeId),
     #[error("node {} runs {program}, which knows no higher level: upgrade it", .node.0)]
     TooOld { node: NodeId, program: String },
@@ -78,15 +78,24 @@ impl Readiness {
         if to <= level {
             return Err(Obstacle::TooOld { node: *node, program: oldest.hello.program.clone() });
         }
-        if let Some((node, _)) = hellos.iter().find(|(_, member)| member.hello.is_held) {
-            return Err(Obstacle::Held(*node));
-        }
+        self.no_holder()?;
         let since = hellos.iter().map(|(_, member)| member.since).max().unwrap_or(now);
         let left = wait.saturating_sub(now.saturating_duration_since(since));
         if hellos.len() > 1 && !left.is_zero() {
             return Err(Obstacle::Waiting { to, minutes: left.as_secs().div_ceil(60) });
         }
         Ok(to)
+    }
+
+    /// Fails if a member that has answered holds the level.
+    pub(super) fn no_holder(&self) -> Result<(), Obstacle> {
+        let holder = self.hellos.iter().find(|(_, member)| member.hello.is_held);
+        holder.map_or(Ok(()), |(node, _)| Err(Obstacle::Held(*node)))
+    }
+
+    /// Whether a member's program serves below `floor`, and so is in no hurry to reach it.
+    pub(super) fn serves_below(&self, node: NodeId, floor: Level) -> bool {
+        self.hellos.get(&node).is_some_and(|member| member.hello.lowest < floor)
     }
 }
 

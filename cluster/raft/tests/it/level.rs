@@ -8,10 +8,13 @@ use tokio::time::{interval, timeout};
 
 use crate::harness::{List, Node, PATIENCE, POISON, Site, agree, run};
 
+/// The highest level of a program that cannot link to this one.
+const OLDER: Level = Level(Level::FLOOR.0 - 1);
 const TOO_OLD: Incompatible = Incompatible::Level { needed: Level::MAX, highest: Level::BASE };
 
 fn config(site: &Site, id: u16, highest: Level) -> Config {
     let mut config = site.config(id, if id == 1 { Start::Bootstrap } else { Start::Join });
+    config.level.floor = highest.min(Level::FLOOR);
     config.level.highest = highest;
     config.level.raise_after = Duration::ZERO;
     config
@@ -51,13 +54,28 @@ async fn restored(
     restored.await.unwrap().map(drop)
 }
 
+/// Three voters of a program below the floor, killed after they have acknowledged "kept".
+async fn killed_old_cluster(site: &Site) {
+    let first = run(config(site, 1, OLDER)).await;
+    let mut nodes = vec![first.clone()];
+    for id in [2, 3] {
+        nodes.push(run(config(site, id, OLDER)).await);
+        first.handle.add(NodeId(id), site.member(id), Role::Voter).await.unwrap();
+    }
+    first.append("kept".into()).await.unwrap();
+    drop(first);
+    for node in nodes {
+        node.kill().await;
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_single_node_raises_at_once_unless_held_and_keeps_a_way_back() {
     let site = Site::new();
-    let node = run(config(&site, 1, Level::BASE)).await;
+    let node = run(config(&site, 1, Level::FLOOR)).await;
     node.append("kept".into()).await.unwrap();
     node.stop().await;
-    for (is_held, level) in [(true, Level::BASE), (false, Level::MAX)] {
+    for (is_held, level) in [(true, Level::FLOOR), (false, Level::MAX)] {
         set_hold(&site.path(1), is_held).unwrap();
         let node = site.run(1, Start::Bootstrap).await;
         assert_eq!(node.handle.level(), level);
@@ -67,7 +85,49 @@ async fn a_single_node_raises_at_once_unless_held_and_keeps_a_way_back() {
     assert_eq!(refusal(config(&site, 1, Level::BASE)).await, TOO_OLD);
     let kept = site.path(1).join(format!("before-level-{}.backup", Level::MAX));
     restored(&site, 2, File::open(kept).unwrap()).await.unwrap();
-    assert_eq!(run(config(&site, 2, Level::BASE)).await.list(), ["kept"]);
+    assert_eq!(run(config(&site, 2, Level::FLOOR)).await.list(), ["kept"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_hold_below_the_floor_stops_the_start_and_leaves_the_data_to_the_old_program() {
+    let site = Site::new();
+    let node = run(config(&site, 1, OLDER)).await;
+    node.append("kept".into()).await.unwrap();
+    node.stop().await;
+    set_hold(&site.path(1), true).unwrap();
+
+    let held = Incompatible::Held { held: OLDER, floor: Level::FLOOR };
+    assert_eq!(refusal(config(&site, 1, Level::MAX)).await, held);
+    assert_eq!(agree(&[&run(config(&site, 1, OLDER)).await]).await, ["kept"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_quorum_raises_old_data_to_the_floor_after_a_backup_and_a_late_node_follows() {
+    let site = Site::new();
+    killed_old_cluster(&site).await;
+
+    // The node that led stays on its old program, so the other two have no quorum one by one.
+    let old = run(config(&site, 1, OLDER)).await;
+    let second = site.run(2, Start::Join).await;
+    until(|| second.handle.floor_obstacle().contains("Node 1 is not reached: one of the two"))
+        .await;
+    assert!(second.handle.floor_obstacle().contains("stop all nodes"));
+    assert!(second.handle.is_below_floor());
+
+    let third = site.run(3, Start::Join).await;
+    until(|| !second.handle.is_below_floor() && !third.handle.is_below_floor()).await;
+    assert_eq!(second.handle.level(), Level::FLOOR);
+    second.append("new".into()).await.unwrap();
+
+    old.kill().await;
+    let late = site.run(1, Start::Join).await;
+    assert_eq!(agree(&[&late, &second, &third]).await, ["kept", "new"]);
+    assert_eq!(late.handle.level(), Level::FLOOR);
+
+    let name = format!("before-level-{}.backup", Level::FLOOR);
+    let kept = [2, 3].into_iter().find_map(|id| File::open(site.path(id).join(&name)).ok());
+    restored(&site, 4, kept.unwrap()).await.unwrap();
+    assert_eq!(run(config(&site, 4, OLDER)).await.list(), ["kept"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -79,9 +139,9 @@ async fn an_old_a_dead_or_a_holding_learner_keeps_the_level() {
     let waits_for = async |words: &str| {
         until(|| first.handle.level_obstacle().contains(words)).await;
         first.handle.raise_level().await.unwrap_err();
-        assert_eq!(first.handle.level(), Level::BASE);
+        assert_eq!(first.handle.level(), Level::FLOOR);
     };
-    let second = run(config(&site, 2, Level::BASE)).await;
+    let second = run(config(&site, 2, Level::FLOOR)).await;
     first.handle.add(NodeId(2), site.member(2), Role::Learner).await.unwrap();
     first.handle.release_level().await.unwrap();
     waits_for("node 2 runs").await;
