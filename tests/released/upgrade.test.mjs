@@ -1,4 +1,4 @@
-// A rolling upgrade from a previous release, back, and up again, under chat and a call.
+// A rolling upgrade from the previous release, back, and up again, under chat and a call.
 
 import { strict as assert } from "node:assert";
 import { execFile } from "node:child_process";
@@ -14,16 +14,9 @@ import { KEY, ROOT, SECRET, STOA } from "../harness/node.mjs";
 import { scenario, stage } from "../harness/scenario.mjs";
 import { until } from "../harness/wait.mjs";
 
-/** The feature level of each release, why a raise waits for it, and how it refuses data and backups of a later level. */
-const RELEASES = {
-  "47990e7f4": { level: 6, obstacle: /node 3 runs/, refusesData: /needs feature level \d+, and this program knows up to 6/, refusesBackup: /needs feature level/ },
-  "bbd23cd3": { level: 5, obstacle: /node 3 runs/, refusesData: /needs feature level \d+, and this program knows up to 5/, refusesBackup: /needs feature level/ },
-  "482b4d42": { level: 4, obstacle: /node 3 runs/, refusesData: /needs feature level \d+, and this program knows up to 4/, refusesBackup: /needs feature level/ },
-  "5882bd6": { level: 3, obstacle: /node 3 runs/, refusesData: /needs feature level \d+, and this program knows up to 3/, refusesBackup: /needs feature level/ },
-  "1633759": { level: 0, obstacle: /node 3 has not told/, refusesData: /\.log is damaged at byte \d+ before a place that was durable/, refusesBackup: /not a file of rows/ },
-};
-const COMMIT = process.env.RELEASE ?? "47990e7f4";
-const release = RELEASES[COMMIT];
+/** The previous release, and its feature level. */
+const COMMIT = "47990e7f4";
+const LEVEL = 6;
 /** Built by `cargo xtask released COMMIT`. */
 const RELEASED = process.env.RELEASED ?? join(ROOT, "target/released", COMMIT, "stoa");
 const shared = stage({ node: false, chromium: true });
@@ -96,11 +89,11 @@ scenario(`three nodes of ${COMMIT} go up, back and up again with equal rows, and
       await Promise.all([call.bob.sees("ada"), call.bob.hears("ada")]);
       assert.deepEqual(await call.bob.events("reconnecting"), []);
       await paused(() => compareRows(cluster, phase));
-      if (phase === "up-2") await assert.rejects(stoa("cluster", "level", "raise", "--url", first.http), release.obstacle);
+      if (phase === "up-2") await assert.rejects(stoa("cluster", "level", "raise", "--url", first.http), /node 3 runs/);
     }
   }
 
-  assert.match(await cluster.status(first), new RegExp(`level ${release.level} of \\d+: level \\d+ comes in`));
+  assert.match(await cluster.status(first), new RegExp(`level ${LEVEL} of \\d+: level \\d+ comes in`));
   assert.match(await stoa("cluster", "level", "raise", "--url", first.http), /level (\d+) of \1:/);
   await crowd.progress("after the raise", crowd.people, 20);
   await call.bob.sees("ada");
@@ -109,7 +102,7 @@ scenario(`three nodes of ${COMMIT} go up, back and up again with equal rows, and
   // At its data.
   await third.end("SIGKILL");
   third.program = RELEASED;
-  assert.match((await third.failsToStart()).printed, release.refusesData);
+  assert.match((await third.failsToStart()).printed, new RegExp(`needs feature level \\d+, and this program knows up to ${LEVEL}`));
   // At a link, with data from before the raise.
   await rename(data, `${data}-raised`);
   await rename(stale, data);
@@ -118,7 +111,7 @@ scenario(`three nodes of ${COMMIT} go up, back and up again with equal rows, and
   await third.end("SIGKILL");
   // At a restore.
   const restore = ["restore", "--dev", "--data", join(third.data, "restored"), backupOf(first)];
-  await assert.rejects(promisify(execFile)(RELEASED, restore), release.refusesBackup);
+  await assert.rejects(promisify(execFile)(RELEASED, restore), /needs feature level/);
 
   await rm(data, { recursive: true });
   await rename(`${data}-raised`, data);

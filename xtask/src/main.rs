@@ -129,7 +129,11 @@ enum Task {
     Ci,
     /// Proves the rules of the workspace: dependency edges, purity, budgets, dead files, generated
     /// documents.
-    Tidy,
+    Tidy {
+        /// Only list the gates on feature rules that the next release can delete.
+        #[arg(long)]
+        next_floor: bool,
+    },
     /// Writes the pages of errors, feature levels and metrics in docs/reference from their tables.
     #[command(alias = "errors")]
     Reference {
@@ -185,7 +189,8 @@ fn main() -> ExitCode {
         Task::Install { first_tier } => needs::plan_of_tests(first_tier).install(),
         Task::Test(options) => check::check(&options),
         Task::Ci => check::ci(),
-        Task::Tidy => tidy::tidy(),
+        Task::Tidy { next_floor: false } => tidy::tidy(),
+        Task::Tidy { next_floor: true } => tidy::next_floor(),
         Task::Reference { keys } => reference::write(keys),
         Task::Fmt { check } => format_sources(check),
         Task::Doc => run::run(&mut run::doc()),

@@ -12,8 +12,8 @@ use crate::{
     run::{at, command, run, say, target},
 };
 
-/// The releases that this program must be able to share a cluster with, the latest first.
-pub(crate) const PREVIOUS: [&str; 5] = ["47990e7f4", "bbd23cd3", "482b4d42", "5882bd6", "1633759"];
+/// The previous release, with which this program must be able to share a cluster.
+pub(crate) const PREVIOUS: &str = "47990e7f4";
 
 /// Builds the debug program of a commit unless it is there, and returns its path.
 pub(crate) fn program(commit: &str) -> Result<PathBuf> {

@@ -20,15 +20,12 @@ pub(super) fn script(results: &mut Results, name: &str) -> Result<()> {
     results.run(npm("tests", &["run", name]).env("STOA", up::stoa(false)))
 }
 
-/// A cluster of each previous release is upgraded node by node, and back.
+/// A cluster of the previous release is upgraded node by node, and back.
 pub(super) fn upgrade(results: &mut Results) -> Result<()> {
     let test = ["--test", "--test-reporter=spec", "tests/released/upgrade.test.mjs"];
-    let upgrade_from = |commit| {
-        let mut node = node(&test);
-        node.env("STOA", up::stoa(false)).env("RELEASE", commit);
-        results.run(node.env("RELEASED", released::program(commit)?))
-    };
-    released::PREVIOUS.map(upgrade_from).into_iter().collect()
+    let mut node = node(&test);
+    node.env("STOA", up::stoa(false)).env("RELEASED", released::program(released::PREVIOUS)?);
+    results.run(&mut node)
 }
 
 /// Packages, images and the chart are installed and run.

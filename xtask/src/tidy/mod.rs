@@ -11,7 +11,7 @@
 //! - [`cycles`]: module cycles across folders
 //! - [`names`]: metrics and standard terms
 //! - [`findings`]: warnings of the log that the health would not show, and the findings' links
-//! - [`levels`]: feature levels where a rule should be asked for
+//! - [`levels`]: feature levels where a rule should be asked for, and gates below the floor
 //! - [`dead`]: Rust files that no module names
 //! - [`rebuilds`]: how many crates an edit of a domain recompiles
 //! - [`doc_comments`]: public items without documentation
@@ -95,6 +95,7 @@ pub(crate) fn tidy() -> Result<()> {
     broken.extend(cycles::across_folders(&files));
     broken.extend(spawns::direct(&files));
     broken.extend(levels::without_a_rule(&files));
+    broken.extend(levels::below_floor(&files));
     broken.extend(findings::check(&files));
     broken.extend(text::check(&files));
     broken.extend(doc_comments::missing(&files));
@@ -115,6 +116,18 @@ pub(crate) fn tidy() -> Result<()> {
         bail!("{} rules broken", broken.len());
     }
     say(&format!("tidy: {} files, {} packages", files.len(), graph.packages.len()));
+    Ok(())
+}
+
+/// Lists the gates that the next release can delete, when its floor is today's highest level.
+pub(crate) fn next_floor() -> Result<()> {
+    let files = files()?;
+    let table = levels::Table::read(&files).context("cannot read the table of rules")?;
+    let gates = table.gates_up_to(u16::MAX, &files);
+    for gate in &gates {
+        say(gate);
+    }
+    say(&format!("the next release can delete {} gates", gates.len()));
     Ok(())
 }
 

@@ -264,6 +264,28 @@ fn a_level_in_the_place_of_a_rule_is_reported_outside_tests() {
 }
 
 #[test]
+fn a_rule_of_the_floor_is_asked_for_only_where_old_logs_are_replayed() {
+    let constants = "const OLD: Self = Self(6);\nconst FLOOR: Self = Self::OLD;\n";
+    let rules = "6 Chat Gifts \"Gifts.\";\n7 Chat Seats \"Seats.\";\n";
+    let reported = |in_state, in_service| {
+        levels::below_floor(&[
+            file("proto/src/level/mod.rs", constants),
+            file("proto/src/level/rules.rs", rules),
+            file("state/a.rs", in_state),
+            file("im/a.rs", in_service),
+        ])
+    };
+
+    let old = "level.has(Rule::Gifts)";
+    assert!(reported(old, "level.has(Rule::Seats) && DispatchRule::Gifts").is_empty());
+    assert_eq!(
+        reported(old, old),
+        ["im/a.rs:1: delete the gate on Gifts: no service runs without it"]
+    );
+    assert_eq!(reported("", ""), ["proto/src/level/rules.rs: delete Gifts: nothing asks for it"]);
+}
+
+#[test]
 fn a_standard_term_counts_in_a_first_line_only() {
     let files = [file("a.rs", "//! Jitter buffer: releases frames.\n//! It sends a NACK.\n")];
     assert!(names::missing_terms(&files, &["jitter buffer"]).is_empty());
