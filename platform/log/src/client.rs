@@ -29,6 +29,8 @@ use crate::{
 const READS_MAX: usize = 1_024;
 /// Freeing space takes an operator minutes, and every client with a message to send tries again.
 const DISK_FULL_RETRY_AFTER: Duration = Duration::from_secs(10);
+/// When a request may be repeated that a node has refused because it is still catching up.
+const CATCH_UP_RETRY_AFTER: Duration = Duration::from_millis(500);
 
 /// A read of rows without its types.
 type ErasedRead = Box<dyn FnOnce(&dyn View) -> Box<dyn Any + Send> + Send>;
@@ -80,8 +82,9 @@ impl LogClient {
         MemoryLog::start(domains, node, clock).1
     }
 
-    /// A client of a new log in this node's memory, with the cluster's clock. It holds the work
-    /// that a cluster below the work's level cannot replicate.
+    /// A client of a new log in this node's memory, with the cluster's clock. It holds what
+    /// happens before the replicated log is ready to take it, such as the first webhooks of a new
+    /// receiver.
     #[must_use]
     pub fn node_local(&self) -> Self {
         let cluster = self.clone();
@@ -196,7 +199,8 @@ impl LogClient {
     /// Refuses a request that needs a rule which the cluster does not have yet.
     ///
     /// # Errors
-    /// [`ErrorCode::FeatureNotYet`], with what keeps the feature level from rising.
+    /// [`ErrorCode::FeatureNotYet`], with what keeps the feature level from rising, or
+    /// [`ErrorCode::NoLeader`] on a new node that has not caught up with the floor.
     pub fn require_rule(&self, rule: Rule) -> Result<(), NodeError> {
         if self.level().has(rule) { Ok(()) } else { Err(self.level_refusal(rule.level())) }
     }
@@ -212,6 +216,13 @@ impl LogClient {
 
     fn level_refusal(&self, needed: Level) -> NodeError {
         let level = self.level();
+        // Only a node that has started without data runs its services below the floor.
+        if level < Level::FLOOR {
+            let message = "this node has not caught up with its cluster yet";
+            let retry = Retry::After(CATCH_UP_RETRY_AFTER);
+            return NodeError { retry, ..NodeError::new(ErrorCode::NoLeader, message) };
+        }
+
         let obstacle = self.level_obstacle();
         let message = format!("needs level {needed}, the cluster has {level}: {obstacle}");
         NodeError::new(ErrorCode::FeatureNotYet, message)
@@ -219,10 +230,10 @@ impl LogClient {
 
     /// Admits and encodes a command. All pass here but those that are due, which add no data.
     ///
-    /// The level is checked here, because a leader of an older program would not.
+    /// The level is checked here, because the leader passes commands on without reading them.
     pub(crate) fn encode<D: Domain>(&self, command: &D::Command) -> Result<Vec<u8>, NodeError> {
         let needed = D::level(command);
-        if needed > Level::BASE && needed > self.level() {
+        if needed > self.level() {
             return Err(self.level_refusal(needed));
         }
         if self.is_out_of_space() && command.adds_data() {
@@ -238,13 +249,13 @@ impl LogClient {
         })
     }
 
-    /// Puts the provenance before an encoded command, if there is one and the cluster can store it.
+    /// Puts the provenance before an encoded command, if there is one.
     pub(crate) fn wrap(
         &self,
         provenance: &Provenance,
         command: Result<Vec<u8>, NodeError>,
     ) -> Result<Vec<u8>, NodeError> {
-        if provenance.is_empty() || !self.level().has(Rule::Endings) {
+        if provenance.is_empty() {
             return command;
         }
         Ok(endings::wrap(provenance, &command?))

@@ -69,7 +69,7 @@ pub trait Log: Send + Sync + 'static {
         0
     }
 
-    /// Which cluster this is. `None` without `Rule::ClusterId`, and until a new node has caught up.
+    /// Which cluster this is. `None` until a new node has caught up.
     fn cluster(&self) -> Option<ClusterIdentity> {
         None
     }

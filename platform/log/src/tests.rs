@@ -12,10 +12,7 @@ use proto::{
     time::LogTime,
 };
 use state_chat_services::chat_invitations::calls;
-use state_machine::{
-    chat::Chat,
-    rooms::{RoomTransactions, Rooms},
-};
+use state_machine::{Domain, Transaction, chat::Chat, rooms::Rooms};
 use state_registry::DOMAINS;
 
 use crate::{
@@ -73,13 +70,48 @@ async fn a_slow_subscriber_gets_a_gap_but_all_its_results() {
 
 #[tokio::test]
 async fn a_command_above_the_level_does_not_enter_the_log() {
-    let (memory, log) = start();
-    memory.set_level(Level::BASE);
-    let refused = log.submit_until_applied::<RoomTransactions>(&vec![create("hall")]).await;
+    /// A domain whose commands need a level that no program has.
+    enum Unreleased {}
+
+    impl Domain for Unreleased {
+        const TAG: u8 = Rooms::TAG;
+        const TRACE_NAME: &'static str = "unreleased";
+
+        type Command = RoomCommand;
+        type Output = ();
+        type Reject = Reject;
+        type Event = ();
+
+        fn level(_: &RoomCommand) -> Level {
+            Level(Level::MAX.0 + 1)
+        }
+
+        fn apply(_: &mut Transaction<'_>, _: RoomCommand) -> Result<(), Reject> {
+            Ok(())
+        }
+    }
+
+    let (_, log) = start();
+    let refused = log.submit_until_applied::<Unreleased>(&create("hall")).await;
     let NodeError { code, message, .. } = refused.unwrap_err().into();
     assert_eq!(code, ErrorCode::FeatureNotYet);
-    assert!(message.starts_with("needs level 1, the cluster has 0: "), "{message}");
+    let levels = format!("needs level {}, the cluster has {}: ", Level::MAX.0 + 1, Level::MAX);
+    assert!(message.starts_with(&levels), "{message}");
     assert_eq!(log.state().rooms.count(), 0);
+}
+
+#[tokio::test]
+async fn a_node_that_has_not_reached_the_floor_asks_for_a_retry() {
+    let (memory, log) = start();
+    memory.set_level(Level(Level::FLOOR.0 - 1));
+    let refused = log.submit::<Rooms>(&create("hall")).await;
+    let NodeError { code, retry, .. } = refused.unwrap_err().into();
+    assert_eq!(code, ErrorCode::NoLeader);
+    assert_eq!(retry, Retry::After(Duration::from_millis(500)));
+    assert_eq!(log.state().rooms.count(), 0);
+
+    memory.set_level(Level::FLOOR);
+    log.submit::<Rooms>(&create("hall")).await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]

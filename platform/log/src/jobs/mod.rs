@@ -1,7 +1,7 @@
 //! Running replicated jobs on this node.
 //!
 //! Codemap: `lease_keeper` fencing of this node's leases; `runner` claims jobs and runs their
-//! [`Worker`]; `queue` jobs that also work while the cluster lacks `Rule::Jobs`.
+//! [`Worker`]; `queue` the jobs of one kind, and their import from a node's disk.
 
 mod lease_keeper;
 mod queue;

@@ -1,61 +1,58 @@
-//! Job queues for work that exists also without [`Rule::Jobs`], when the log cannot hold jobs.
+//! The jobs of one kind with their runner, and the import of jobs that a node has in a file.
 
-use std::{sync::Arc, time::Duration};
-
-use proto::{
-    error::{ErrorCode, NodeError, Retry},
-    level::Rule,
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::Duration,
 };
+
+use futures_util::future::join_all;
+use proto::error::{ErrorCode, NodeError, Retry};
 use state_machine::{
     endings::Provenance,
     jobs::{self, Job, JobCommand, JobId, JobKind, JobPolicy, Jobs},
 };
-use tokio::sync::{RwLock, watch};
 use tokio_util::task::TaskTracker;
 
 use super::{Runner, Worker};
 use crate::{LogClient, timers::TICK};
 
-/// How long a command waits for the move, which needs a leader.
-const MOVE_WITHIN: Duration = Duration::from_secs(5);
+/// How long a command waits for the import, which needs a leader.
+const IMPORT_WITHIN: Duration = Duration::from_secs(5);
 
-/// The jobs of one kind. Without [`Rule::Jobs`] they are this node's own, and their owner keeps
-/// them on its disk if they are to outlive the process. At the raise they move into the replicated
-/// log.
+/// The cluster's jobs of one kind, and the runner that this node has for them.
 #[derive(Clone)]
 pub struct JobQueue {
     kind: &'static str,
-    /// The log that holds the jobs, and its runner.
-    active: watch::Sender<(LogClient, Runner)>,
-    is_replicated: watch::Sender<bool>,
-    /// Commands wait while the jobs move.
-    moving: Arc<RwLock<()>>,
-    /// The task that moves them.
-    mover: TaskTracker,
-    cluster: LogClient,
+    log: LogClient,
+    runner: Runner,
+    /// The task that imports a file of jobs, if there is one.
+    importer: TaskTracker,
 }
 
 impl JobQueue {
-    /// Starts a worker. `kept` are commands of [`jobs::create`] for the jobs on this node's disk.
-    pub fn start<W: Worker>(log: &LogClient, worker: Arc<W>, kept: &[JobCommand]) -> Self {
-        let is_replicated = log.level().has(Rule::Jobs) && kept.is_empty();
-        let first = if is_replicated { log.clone() } else { log.node_local() };
-        for command in kept {
-            drop(first.submit::<Jobs>(command));
-        }
-        let runner = Runner::start(&first, Arc::clone(&worker));
-        let queue = Self {
-            kind: W::Kind::KIND,
-            active: watch::Sender::new((first, runner)),
-            is_replicated: watch::Sender::new(is_replicated),
-            moving: Arc::default(),
-            mover: TaskTracker::new(),
-            cluster: log.clone(),
-        };
-        if !is_replicated {
-            queue.mover.spawn(spawn::boxed(queue.clone().replicate(log.clone(), worker)));
-        }
-        queue.mover.close();
+    /// Starts a worker.
+    pub fn start<W: Worker>(log: &LogClient, worker: Arc<W>) -> Self {
+        let importer = TaskTracker::new();
+        importer.close();
+        Self { kind: W::Kind::KIND, log: log.clone(), runner: Runner::start(log, worker), importer }
+    }
+
+    /// Starts a worker, and imports the jobs of a data folder that keeps them in `file`. `saved`
+    /// has the name and the spec of each. The file is removed once the cluster has them all.
+    pub fn start_with_import<W: Worker>(
+        log: &LogClient,
+        worker: Arc<W>,
+        file: PathBuf,
+        saved: Vec<(String, <W::Kind as JobKind>::Spec)>,
+    ) -> Self {
+        let policy = JobPolicy { prefer: Some(log.node()), ..JobPolicy::default() };
+        let commands =
+            saved.into_iter().map(|(name, spec)| jobs::create::<W::Kind>(&name, &spec, policy));
+
+        let queue = Self::start(log, worker);
+        queue.importer.spawn(spawn::boxed(import(log.clone(), commands.collect(), file)));
         queue
     }
 
@@ -76,71 +73,72 @@ impl JobQueue {
         provenance: &Provenance,
         command: &JobCommand,
     ) -> Result<Option<Box<Job>>, NodeError> {
-        // From the raise on, an acknowledgement means that the cluster has the job.
-        if self.cluster.level().has(Rule::Jobs) {
-            let moved = tokio::time::timeout(MOVE_WITHIN, self.mover.wait()).await;
-            moved.map_err(|_| NodeError {
-                retry: Retry::After(TICK),
-                ..ErrorCode::NoLeader.into()
-            })?;
-        }
-        let _settled = self.moving.read().await;
-        Ok(self.log().submit_for::<Jobs>(provenance, command).await?)
+        // The import, or its repetition after a crash, would bring back a job that this removes.
+        let imported = tokio::time::timeout(IMPORT_WITHIN, self.importer.wait()).await;
+        imported
+            .map_err(|_| NodeError { retry: Retry::After(TICK), ..ErrorCode::NoLeader.into() })?;
+
+        Ok(self.log.submit_for::<Jobs>(provenance, command).await?)
     }
 
     /// A job.
     #[must_use]
     pub fn job(&self, name: &str) -> Option<Job> {
-        self.log().state().jobs.get(&JobId { kind: self.kind.into(), name: name.into() }).cloned()
+        self.log.state().jobs.get(&JobId { kind: self.kind.into(), name: name.into() }).cloned()
     }
 
     /// Every job, by name.
     #[must_use]
     pub fn jobs(&self) -> Vec<Job> {
-        self.log().state().jobs.of_kind(self.kind).cloned().collect()
+        self.log.state().jobs.of_kind(self.kind).cloned().collect()
     }
 
     /// The number of jobs.
     #[must_use]
     pub fn count(&self) -> usize {
-        self.log().state().jobs.count(self.kind)
-    }
-
-    /// Becomes true when the replicated log holds all jobs, and this node's copy can go.
-    #[must_use]
-    pub fn is_replicated(&self) -> watch::Receiver<bool> {
-        self.is_replicated.subscribe()
+        self.log.state().jobs.count(self.kind)
     }
 
     /// The runner on this node.
     #[must_use]
     pub fn runner(&self) -> Runner {
-        self.active.borrow().1.clone()
+        self.runner.clone()
     }
 
-    /// The log that holds the jobs now.
+    /// The log that holds the jobs.
     #[must_use]
     pub fn log(&self) -> LogClient {
-        self.active.borrow().0.clone()
+        self.log.clone()
+    }
+}
+
+/// Queues the jobs of a file, and removes it. After a failure it stays, for the next start.
+async fn import(log: LogClient, commands: Vec<JobCommand>, file: PathBuf) {
+    let submissions = commands.iter().map(|command| log.submit_until_applied::<Jobs>(command));
+    if let Some(error) = join_all(submissions).await.into_iter().find_map(Result::err) {
+        // No finding: the file stays, and the next start tries again.
+        tracing::error!(?file, %error, "some saved jobs were not imported");
+        return;
     }
 
-    async fn replicate<W: Worker>(self, log: LogClient, worker: Arc<W>) {
-        log.until_rule(Rule::Jobs).await;
-        let _moving = self.moving.write().await;
-        self.runner().stop().await;
-        for job in self.jobs().iter().filter(|job| !job.is_finished()) {
-            let Some(spec) = job.spec::<W::Kind>() else { continue };
-            let policy = JobPolicy { prefer: Some(log.node()), ..job.policy };
-            let command = jobs::create::<W::Kind>(&job.id.name, &spec, policy);
-            if let Err(error) = log.submit_until_applied::<Jobs>(&command).await {
-                // No finding: they go on running.
-                tracing::error!(kind = self.kind, %error, "jobs stay on this node until it restarts");
-                let local = self.log();
-                self.active.send_replace((local.clone(), Runner::start(&local, worker)));
-                return;
-            }
+    let _has_panicked = spawn::blocking(move || {
+        if let Err(error) = remove_durably(&file) {
+            // No finding: the next start tries again.
+            tracing::error!(?file, %error, "a file of imported jobs was not removed");
         }
-        self.active.send_replace((log.clone(), Runner::start(&log, worker)));
-        self.is_replicated.send_replace(true);
+    })
+    .await;
+}
+
+/// Removes a file of jobs and its unfinished replacement. If it came back after a power failure, so
+/// would the jobs that were stopped since.
+fn remove_durably(file: &Path) -> io::Result<()> {
+    for path in [file, &file.with_extension("new")] {
+        match fs::remove_file(path) {
+            Ok(()) => fs::File::open(path.with_file_name("."))?.sync_all()?,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+            Err(error) => return Err(error),
+        }
     }
+    Ok(())
 }

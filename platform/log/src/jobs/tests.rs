@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use proto::{id::NodeId, level::Level};
+use proto::{error::ErrorCode, id::NodeId};
 use state_machine::jobs::{self, Job, JobId, JobKind, JobPolicy, Jobs, Leased as _};
 use tokio::sync::{mpsc, oneshot};
 
@@ -116,17 +116,24 @@ async fn leases_of_a_dead_node_and_of_an_earlier_process_are_claimed_again() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn jobs_of_level_0_run_here_and_enter_the_log_at_the_raise() {
-    let ((memory, log), (sender, mut attempts)) = (start(), mpsc::channel(8));
-    memory.set_level(Level::BASE);
-    let kept = jobs::create::<Count>("sheep", &7, JobPolicy::default());
-    let queue = JobQueue::start(&log, Arc::new(Count(sender)), &[kept]);
-    let (local, _end) = soon(attempts.recv()).await.unwrap();
-    queue.submit(&jobs::put::<Count>("goats", &1, JobPolicy::default())).await.unwrap();
-    assert_eq!((queue.jobs().len(), log.state().jobs.all().count()), (2, 0));
-    memory.set_level(Level::JOBS);
-    queue.submit(&jobs::put::<Count>("cows", &1, JobPolicy::default())).await.unwrap();
-    assert_eq!(log.state().jobs.all().count(), 3);
-    let _replicated = soon(attempts.recv()).await.unwrap();
-    assert!(local.cancel.is_cancelled() && *queue.is_replicated().borrow());
+async fn the_file_of_saved_jobs_stays_until_the_cluster_has_them() {
+    let (memory, log) = start();
+    let (sender, mut attempts) = mpsc::channel(8);
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("counts.json");
+    std::fs::write(&file, "{}").unwrap();
+    let saved = vec![("sheep".to_owned(), 7), ("goats".to_owned(), 1)];
+
+    memory.set_has_leader(false);
+    let queue = JobQueue::start_with_import(&log, Arc::new(Count(sender)), file.clone(), saved);
+    let removal = jobs::remove::<Count>("goats");
+    assert_eq!(queue.submit(&removal).await.unwrap_err().code, ErrorCode::NoLeader);
+    assert!(file.exists());
+
+    memory.set_has_leader(true);
+    assert!(queue.submit(&removal).await.unwrap().is_some(), "a removal follows the import");
+    assert!(!file.exists());
+    assert_eq!(queue.count(), 1);
+    assert_eq!(queue.job("sheep").unwrap().policy.prefer, Some(NodeId(1)));
+    let _running = soon(attempts.recv()).await.unwrap();
 }
