@@ -69,7 +69,7 @@ impl Amount {
     }
 
     /// Whether a node has room for an average one of these objects. A node that has not reported
-    /// its room, as older programs do not, is taken to have it.
+    /// its room is taken to have it.
     pub(crate) fn fits(self, collection: Collection, report: Option<&NodeReport>) -> bool {
         let room = report.and_then(|report| report.room_bytes.get(&collection));
         room.is_none_or(|room| *room > self.bytes / self.objects.max(1))

@@ -12,7 +12,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use proto::{error::NodeError, id::NodeId, level::Rule};
+use proto::{error::NodeError, id::NodeId};
 use tokio::{
     sync::watch,
     time::{Instant, timeout},
@@ -120,23 +120,6 @@ impl Store {
             return Ok(HandOver::Impossible(obstacle));
         }
 
-        let copies_recordings = log.level().has(Rule::StoredRecordings);
-        if !copies_recordings && answering.contains(&node) && !reports.contains_key(&node) {
-            return Ok(HandOver::Impossible(format!(
-                "node {} does not report whether it has recordings, as older programs cannot; upgrade it and raise the feature level",
-                node.0
-            )));
-        }
-
-        let has_unsaved = reports.get(&node).is_some_and(|report| report.unsaved > 0);
-        if has_unsaved && !copies_recordings {
-            return Ok(HandOver::Impossible(format!(
-                "node {} has recordings, which are copied only from feature level {} on; run `stoa cluster level raise`",
-                node.0,
-                Rule::StoredRecordings.level()
-            )));
-        }
-
         let left = remainder.movable;
         if left.objects > 0 {
             let mut progress = format!("{left} of node {} still need a copy elsewhere", node.0);
@@ -144,16 +127,13 @@ impl Store {
                 progress += &format!("; a copy by node {} failed: {}", at.0, failure.reason);
             }
             if let Some(silent) = answering.iter().find(|other| !reports.contains_key(*other)) {
-                progress += &format!(
-                    "; node {} does not report, and hands nothing over if it runs an older program",
-                    silent.0
-                );
+                progress += &format!("; node {} does not report", silent.0);
             }
             return Ok(HandOver::InProgress(progress));
         }
 
-        // Only its report tells of files without a row. Older programs give none.
-        if copies_recordings && answering.contains(&node) && !reports.contains_key(&node) {
+        // Only its report tells of files without a row.
+        if answering.contains(&node) && !reports.contains_key(&node) {
             let progress = format!("node {} has not yet said what only it has", node.0);
             return Ok(HandOver::InProgress(progress));
         }

@@ -63,7 +63,6 @@ pub(crate) enum StoreRequest {
     /// Asks the node to stamp its folders with this cluster's id, whatever they had.
     TakeOver,
     /// The sender is new, and does not reach these members. Their copies count as gone at once.
-    /// It needs `Rule::ReplacedCopies`.
     Replacing(BTreeSet<NodeId>),
 }
 

@@ -198,7 +198,7 @@ impl Volume {
         peers::read(self, nodes, &object.id.part(part.variant), part.bytes, its_end).await.is_ok()
     }
 
-    /// Other nodes verify what they send, unless they run 0.3.0. For those, and for S3, a whole
+    /// Reads from another node or from S3. Nodes verify what they send but S3 does not, so a whole
     /// part is verified here too.
     async fn read_elsewhere(
         self: &Arc<Self>,

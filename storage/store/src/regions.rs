@@ -1,7 +1,7 @@
 //! The regions of the nodes, which each says in its report.
 //!
-//! A node's region is remembered while it is down. One that this node has never heard from, or
-//! that runs 0.3.0, has none, and `placement` moves no copy because of it.
+//! A node's region is remembered while it is down. One that this node has never heard from has
+//! none, and `placement` moves no copy because of it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -14,7 +14,6 @@ use proto::{
     cluster::{ClusterId, ClusterIdentity},
     error::{ErrorCode, NodeError},
     id::NodeId,
-    level::Rule,
     time::LogTime,
 };
 use schemars::JsonSchema;
@@ -77,7 +76,7 @@ impl StampedBucket {
     }
 
     /// A bucket that does not answer keeps the warning that it had.
-    async fn warning(&self, has_id: bool, is_copy: bool) -> Option<String> {
+    async fn warning(&self, is_copy: bool) -> Option<String> {
         // A trial deletes nothing, so the stamp's owner does not matter.
         if !self.bucket.is_writable() {
             return None;
@@ -87,7 +86,7 @@ impl StampedBucket {
         let is_trusted = self.trusted_until.lock().is_some_and(|until| now < until);
         if !is_trusted || self.warning.lock().is_some() {
             *self.trusted_until.lock() = Some(now + TRUSTED_FOR);
-            let _keeps_warning = timeout(STAMP_WITHIN, self.read_stamp(has_id)).await;
+            let _keeps_warning = timeout(STAMP_WITHIN, self.read_stamp()).await;
         }
         let warning = self.warning.lock().clone();
         warning.or_else(|| self.clone_warning(is_copy))
@@ -133,7 +132,7 @@ impl StampedBucket {
         }
     }
 
-    async fn read_stamp(&self, has_id: bool) -> io::Result<()> {
+    async fn read_stamp(&self) -> io::Result<()> {
         let location = self.bucket.location("");
         let warning = match self.bucket.ownership().await {
             Err(error) if Bucket::is_refusal(&error) => {
@@ -142,9 +141,9 @@ impl StampedBucket {
             Err(error) => return Err(error),
             Ok(Ownership::Own) => None,
             Ok(Ownership::Foreign(foreign)) => Some(format!("The stamp {foreign}.")),
-            Ok(Ownership::Unreadable) => has_id.then(|| {
-                format!("The keys may not read the stamp of {location}, so nothing is deleted there.")
-            }),
+            Ok(Ownership::Unreadable) => Some(format!(
+                "The keys may not read the stamp of {location}, so nothing is deleted there."
+            )),
             Ok(Ownership::Unstamped) => self.bucket.stamp().await.err().map(|error| {
                 format!("The stamp of {location} cannot be written, so another cluster could delete there: {error}.")
             }),
@@ -175,10 +174,9 @@ pub async fn find_stamp(settings: &Settings) -> Option<String> {
     None
 }
 
-/// Stamps folders and buckets as soon as the cluster has an id, and then tidies the buckets.
+/// Stamps folders and buckets as soon as the cluster's id is known, and then tidies the buckets.
 pub(crate) async fn run(store: Store) {
     let log = &store.0.node.log;
-    log.until_rule(Rule::ClusterId).await;
     retry("the cluster's id is not known yet", || async {
         log.cluster().map(drop).ok_or_else(|| io::ErrorKind::NotFound.into())
     })
@@ -236,17 +234,15 @@ impl Store {
     /// cluster or the copy of this node that had them deletes nothing there afterwards.
     ///
     /// # Errors
-    /// The cluster has no id or no leader, or a bucket refuses.
+    /// The cluster has no leader, its id is not known yet, or a bucket refuses.
     pub async fn take_over(&self, answering: &BTreeSet<NodeId>) -> Result<TakenOver, NodeError> {
         let log = &self.0.node.log;
         log.linearizable().await?;
-        let Some(identity) = log.cluster() else {
-            let message = format!(
-                "the cluster gets its id at feature level {}; run `stoa cluster level raise`",
-                Rule::ClusterId.level()
-            );
-            return Err(NodeError::new(ErrorCode::ClusterUnchanged, message));
-        };
+        let identity = self
+            .0
+            .node
+            .settled_cluster()
+            .map_err(|error| NodeError::new(ErrorCode::ClusterUnchanged, error))?;
         let ancestors: Vec<ClusterId> = identity.origins.iter().map(|it| it.cluster).collect();
 
         self.0.node.machine.adopt().map_err(|error| {
@@ -297,11 +293,12 @@ impl Store {
     /// A sentence for each bucket whose stamp is another cluster's, or cannot be read or written,
     /// and for each in which this node deletes nothing because it may be a clone.
     pub(crate) async fn foreign_buckets(&self) -> Vec<String> {
-        let Ok(own) = self.0.node.settled_cluster() else { return Vec::new() };
-        let has_id = own.is_some();
+        if self.0.node.log.cluster().is_none() {
+            return Vec::new();
+        }
         let is_copy = self.0.node.role() == NodeRole::Copied;
 
-        let warnings = self.0.buckets.iter().map(|bucket| bucket.warning(has_id, is_copy));
+        let warnings = self.0.buckets.iter().map(|bucket| bucket.warning(is_copy));
         join_all(warnings).await.into_iter().flatten().collect()
     }
 }
@@ -311,15 +308,9 @@ impl LocalNode {
         self.machine.role(self.log.members().len())
     }
 
-    /// `None`: the cluster has no id. The error says that it has one, which this node does not know
-    /// just now, so that no stamp can be judged.
-    fn settled_cluster(&self) -> io::Result<Option<ClusterIdentity>> {
-        match self.log.cluster() {
-            None if self.log.level().has(Rule::ClusterId) => {
-                Err(io::Error::other("the cluster's id is not known yet"))
-            }
-            own => Ok(own),
-        }
+    /// The cluster's identity. Until this node knows it, no stamp can be judged.
+    fn settled_cluster(&self) -> io::Result<ClusterIdentity> {
+        self.log.cluster().ok_or_else(|| io::Error::other("the cluster's id is not known yet"))
     }
 }
 
@@ -331,12 +322,11 @@ impl Volume {
     /// The disk fails, or the log does not answer or does not know the cluster's id yet.
     pub async fn stamp_folder(&self) -> io::Result<bool> {
         let stamp = self.read_stamp().await?;
-        let own =
-            if stamp.is_some() { self.node.settled_cluster()? } else { self.node.log.cluster() };
-        let is_own = match (own, stamp) {
-            (None, stamp) => stamp.is_none(),
-            (Some(own), Some(stamp)) if own.id == stamp => true,
-            (Some(own), stamp) => {
+        let is_own = match (self.node.settled_cluster(), stamp) {
+            (Err(_), None) => true,
+            (Err(error), Some(_)) => return Err(error),
+            (Ok(own), Some(stamp)) if own.id == stamp => true,
+            (Ok(own), stamp) => {
                 let may_stamp = self.may_stamp(&own, stamp).await?;
                 // A full disk must not keep the sweep from making room. The next one tries again.
                 if may_stamp && let Err(error) = self.write_stamp(own.id).await {
@@ -363,7 +353,7 @@ impl Volume {
     pub(crate) async fn remove_unless_foreign(&self, id: &ObjectId) -> io::Result<()> {
         if let Some(stamp) = self.read_stamp().await? {
             let own = self.node.settled_cluster().inspect_err(|_| self.agenda.request_sweep())?;
-            if own.is_none_or(|own| own.id != stamp) {
+            if own.id != stamp {
                 *self.is_folder_foreign.lock() = true;
                 return Ok(());
             }

@@ -21,7 +21,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use proto::{error::NodeError, id::NodeId, level::Rule};
+use proto::{error::NodeError, id::NodeId};
 use tokio::time::{Instant, sleep};
 
 use self::backlog::{Backlog, Patience, may_wait};
@@ -106,11 +106,8 @@ impl Store {
 
         let mut request = StoreRequest::Report;
         if is_new && !away.is_empty() {
-            // Below that level, this node waits until the others give up by themselves.
             self.0.node.presence.give_up_on(&away);
-            if log.level().has(Rule::ReplacedCopies) {
-                request = StoreRequest::Replacing(away);
-            }
+            request = StoreRequest::Replacing(away);
         }
 
         // A first sweep begins a moment after the rows have an object, so perhaps after the report.

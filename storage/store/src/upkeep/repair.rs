@@ -2,7 +2,7 @@
 
 use std::{io, sync::Arc};
 
-use proto::{error::NodeError, id::NodeId, level::Rule};
+use proto::{error::NodeError, id::NodeId};
 use state_chat_effects::files;
 use state_library::library::OwnerSearch;
 use state_machine::blobs;
@@ -74,9 +74,6 @@ async fn step(volume: &Arc<Volume>, id: &ObjectId) -> io::Result<Option<Outcome>
         Some(Repair::Relocate) => relocate(volume, &view, &object).await,
         Some(Repair::Discard) => discard(volume, &view, &object).await.map(Some),
         Some(Repair::MoveToBucket) => move_to_bucket(volume, &object).await.map(Some),
-        Some(Repair::Search) if !volume.node.log.level().has(Rule::LostFiles) => {
-            Ok(Some(Outcome::Done))
-        }
         // The node that has it may be a removed one, which cannot list it.
         Some(Repair::Search) if volume.is_elsewhere(&object).await => {
             volume.take_copy(&object).await.map(|()| None)
@@ -90,7 +87,7 @@ async fn refetch(volume: &Arc<Volume>, object: Object) -> io::Result<Option<Outc
     let Err(error) = volume.take_copy(&object).await else { return Ok(None) };
     let stands_aside =
         error.kind() == io::ErrorKind::ResourceBusy || volume.reason_to_stand_aside().is_some();
-    if stands_aside || !volume.node.log.level().has(Rule::LostFiles) {
+    if stands_aside {
         return Err(error);
     }
 

@@ -3,10 +3,7 @@
 use std::{collections::BTreeSet, future::ready, io, pin::pin, sync::Arc, time::Duration};
 
 use futures_util::{StreamExt as _, stream};
-use proto::{
-    backoff::Backoff,
-    level::{Level, Rule},
-};
+use proto::backoff::Backoff;
 use state_storage::objects::{self, ObjectId, Record};
 use tokio::time::{Instant, sleep};
 
@@ -31,17 +28,12 @@ const CONCURRENT_REPAIRS_MAX: usize = 4;
 /// What a sweep was planned for. When it changes, another is due.
 struct Circumstances {
     view: ClusterView,
-    level: Level,
     requests: u64,
 }
 
 impl Circumstances {
     fn of(volume: &Volume) -> Self {
-        Self {
-            requests: volume.agenda.requests(),
-            view: volume.view(),
-            level: volume.node.log.level(),
-        }
+        Self { requests: volume.agenda.requests(), view: volume.view() }
     }
 
     fn have_changed(&self, volume: &Volume) -> bool {
@@ -54,7 +46,7 @@ impl Circumstances {
         if !volume.agenda.wants_nodes() {
             now.view.reachable.clone_from(&self.view.reachable);
         }
-        now.view != self.view || now.level != self.level
+        now.view != self.view
     }
 }
 
@@ -127,7 +119,6 @@ async fn sweep(volume: &Arc<Volume>, circumstances: &Circumstances) -> io::Resul
 /// would fill the list of every sweep.
 async fn compare(volume: &Volume, view: &ClusterView) -> io::Result<Vec<(ObjectId, Repair)>> {
     let collection = volume.collection;
-    let records_losses = volume.node.log.level().has(Rule::LostFiles);
     let mut urgent = Vec::new();
     let mut unhurried = Vec::new();
     let mut after = None;
@@ -148,7 +139,6 @@ async fn compare(volume: &Volume, view: &ClusterView) -> io::Result<Vec<(ObjectI
                 Some(Repair::Relocate) if view.relocation_targets(&object).is_empty() => {
                     volume.agenda.wait_for_nodes();
                 }
-                Some(Repair::Search) if !records_losses => {}
                 Some(Repair::MoveToBucket) if volume.writable_bucket().is_none() => {}
                 Some(Repair::Discard | Repair::Relocate) if unhurried.len() >= REPAIRS_MAX => {}
                 Some(repair @ (Repair::Discard | Repair::Relocate)) => {
