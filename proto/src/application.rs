@@ -149,7 +149,7 @@ pub enum Limit {
     ViewerBytes,
     /// Chat messages in a month.
     Messages,
-    /// Bytes played from the library in a month. It needs `Rule::PlaybackLimit`.
+    /// Bytes played from the library in a month.
     PlayedBytes,
 }
 

@@ -41,7 +41,7 @@ impl FromStr for ClusterId {
     }
 }
 
-/// Which cluster some data belongs to. A cluster gets its identity with `Rule::ClusterId`.
+/// Which cluster some data belongs to.
 ///
 /// A restore makes a new cluster, because the old one may still be running.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -23,8 +23,8 @@ pub const INGRESSES_MAX: usize = 10_000;
 pub const INGRESSES_OF_ROOM_MAX: usize = 100;
 /// Bytes of metadata that every ingress may have. What exceeds them is taken from shared bytes.
 pub const METADATA_ALLOWANCE_BYTES: usize = 2 << 10;
-/// Most [shared bytes](IngressParticipant::shared_bytes) of a cluster's ingresses, with
-/// `Rule::IngressSizeLimit`. Every node keeps them in memory.
+/// Most [shared bytes](IngressParticipant::shared_bytes) of a cluster's ingresses. Every node
+/// keeps them in memory.
 pub const SHARED_BYTES_MAX: usize = 128 << 20;
 /// Longest key, in bytes.
 pub const KEY_BYTES_MAX: usize = 128;
@@ -91,13 +91,12 @@ pub enum Input {
     Whip { key: StreamKey },
     /// A live stream, whenever it is sent.
     Stream { name: StreamName },
-    /// What another server has at a URL, once to its end. Needs `Rule::UrlIngress`.
+    /// What another server has at a URL, once to its end.
     Url {
         /// The URL, [sealed](Target::sealed).
         source: Target,
     },
-    /// A live stream, for as long as the maker of the ingress may play it. Needs
-    /// `Rule::IngressEndsWithAccess`.
+    /// A live stream, for as long as the maker of the ingress may play it.
     ViewedStream {
         name: StreamName,
         /// The maker as its viewer.

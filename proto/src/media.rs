@@ -5,10 +5,7 @@ use core::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    id::{Identity, TrackKey},
-    level::{Level, Rule},
-};
+use crate::id::{Identity, TrackKey};
 
 /// Tracks that one client receives at most.
 pub const SUBSCRIPTIONS_MAX: usize = 512;
@@ -167,15 +164,6 @@ impl Codec {
     /// Every codec, in the order of their numbers on the wire.
     pub const ALL: [Self; 7] =
         [Self::Opus, Self::OpusRed, Self::Vp8, Self::Vp9, Self::H264, Self::Av1, Self::H265];
-
-    /// The feature level from which every node can read it in a command.
-    #[must_use]
-    pub const fn level(self) -> Level {
-        match self {
-            Self::H265 => Rule::H265.level(),
-            _ => Level::BASE,
-        }
-    }
 
     /// What the codec carries.
     #[must_use]

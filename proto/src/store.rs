@@ -24,7 +24,7 @@ pub mod space {
 pub const MESSAGE_TABLES: [u8; 9] = *b"sxhmLlePB";
 
 /// The row that holds when the cluster was last restored from a backup, as a big-endian `u64` of
-/// Unix milliseconds. A backup from before `Rule::ResyncAfterRestore` is restored without it.
+/// Unix milliseconds. The restore of an old backup may leave it out.
 pub const RESTORED_AT_KEY: &[u8] = &[space::CLUSTER, b'r'];
 
 /// Whether a scan goes on.

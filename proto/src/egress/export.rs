@@ -11,11 +11,7 @@ use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 use super::File;
-use crate::{
-    level::{Level, Rule},
-    time::LogTime,
-    utc::Utc,
-};
+use crate::{time::LogTime, utc::Utc};
 
 /// Longest path, in bytes. S3 takes keys of 1024, and suffixes follow.
 pub const PATH_BYTES_MAX: usize = 900;
@@ -198,8 +194,8 @@ impl Exports {
 
     /// Like [`Self::bind`], for a name that may be too long. Such names often differ only at their
     /// end, so a hash stands for what is cut.
-    pub fn bind_name(&mut self, variable: &str, name: &str, level: Level) {
-        if level.has(Rule::HashedPathNames) && name.chars().count() > VALUE_CHARS_MAX {
+    pub fn bind_name(&mut self, variable: &str, name: &str) {
+        if name.chars().count() > VALUE_CHARS_MAX {
             self.bind_with_hash(variable, name);
         } else {
             self.bind(variable, name);
@@ -335,7 +331,7 @@ pub fn is_path(path: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{Container, Exports, FileExport, Level, is_path};
+    use super::{Container, Exports, FileExport, is_path};
 
     #[test]
     fn a_value_cannot_leave_its_folder_or_become_a_variable() {
@@ -355,17 +351,16 @@ mod tests {
     }
 
     #[test]
-    fn only_a_name_that_is_cut_gets_a_hash_and_only_from_level_5_on() {
-        let path_of = |length: usize, level: Level| {
+    fn only_a_name_that_is_cut_gets_a_hash() {
+        let path_of = |length: usize| {
             let file = FileExport { bucket: None, path: "{who}".into(), container: Container::Ogg };
             let mut exports = Exports { file: Some(file), ..Exports::default() };
-            exports.bind_name("who", &"a".repeat(length), level);
+            exports.bind_name("who", &"a".repeat(length));
             exports.file.unwrap().path
         };
-        assert_eq!(path_of(129, Level::STORE), "a".repeat(128));
-        assert_eq!(path_of(128, Level::RELEASE_0_4), "a".repeat(128));
-        assert_eq!(path_of(129, Level::RELEASE_0_4).len(), 128);
-        assert_ne!(path_of(129, Level::RELEASE_0_4), path_of(130, Level::RELEASE_0_4));
+        assert_eq!(path_of(128), "a".repeat(128));
+        assert_eq!(path_of(129).len(), 128);
+        assert_ne!(path_of(129), path_of(130));
     }
 
     #[test]

@@ -13,10 +13,7 @@ use super::{
     selection::Selection,
     spec_versions::SpecVersion,
 };
-use crate::{
-    level::{Level, Rule},
-    unit::Bitrate,
-};
+use crate::unit::Bitrate;
 
 /// Most places one egress is pushed to.
 pub const TARGETS_MAX: usize = 10;
@@ -73,20 +70,6 @@ pub struct EgressSpec {
 }
 
 impl EgressSpec {
-    /// The feature level from which all nodes read it.
-    #[must_use]
-    pub fn level(&self) -> Level {
-        if self.joins_show {
-            return Rule::StreamInputs.level();
-        }
-        let is_plain = self.audio_coding == AudioCoding::Aac
-            && self.audio_mixing == AudioMixing::Together
-            && self.selection.is_none()
-            && self.exports.is_empty()
-            && self.webhooks.is_empty();
-        if is_plain { Level::BASE } else { Rule::EgressExports.level() }
-    }
-
     /// Whether it takes a part of its room or exports files, and so never waits for speakers who
     /// have left.
     #[must_use]
@@ -252,7 +235,7 @@ pub struct Colour {
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Target {
     /// `rtmp://` or `rtmps://`, with the stream's key in it: a secret. In the log it is
-    /// [sealed](Self::sealed) if the cluster has [`Rule::SealedStreamKeys`].
+    /// [sealed](Self::sealed), except in old entries and rows.
     pub url: String,
 }
 

@@ -14,7 +14,7 @@ use super::{
         Target, VideoSpec,
     },
 };
-use crate::{id::Identity, level::Rule};
+use crate::id::Identity;
 
 /// What followed the layout in the first specs.
 type Rest = Box<(Option<VideoSpec>, AudioSpec, CanvasV1, Vec<Target>)>;
@@ -29,16 +29,16 @@ pub(super) enum SpecVersion {
     Single(Option<Identity>, Rest),
     Custom(Vec<Region>, Rest),
     V2(Box<SpecV2>),
-    /// One whose canvas has images. Others are written as before, so that earlier programs read
-    /// them.
+    /// One whose canvas has images. Each spec is written in the earliest form that holds it,
+    /// because the replay of a log must give the same rows in every release.
     WithImages(Box<SpecV2>, CanvasImages),
-    /// One that needs [`Rule::EgressExports`].
+    /// One in which any of the [`Level4Fields`] differs from its default.
     Level4(Box<SpecV2>, CanvasImages, Level4Fields),
-    /// The same of an egress that joins a show, which needs [`Rule::StreamInputs`].
+    /// The same of an egress that joins a show.
     JoinsShow(Box<SpecV2>, CanvasImages, Level4Fields),
 }
 
-/// What specs gained with [`Rule::EgressExports`].
+/// A spec's audio options, selection, exports and webhooks.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Level4Fields {
     audio_coding: AudioCoding,
@@ -78,7 +78,12 @@ pub(super) struct CanvasImages {
 
 impl From<EgressSpec> for SpecVersion {
     fn from(spec: EgressSpec) -> Self {
-        let level = spec.level();
+        let has_level_4_fields = spec.joins_show
+            || spec.audio_coding != AudioCoding::Aac
+            || spec.audio_mixing != AudioMixing::Together
+            || spec.selection.is_some()
+            || !spec.exports.is_empty()
+            || !spec.webhooks.is_empty();
         let EgressSpec {
             layout,
             video,
@@ -99,7 +104,7 @@ impl From<EgressSpec> for SpecVersion {
         let canvas = CanvasV1 { background, names, watermark };
         let kept =
             SpecV2 { layout, video, audio, canvas, targets, recording, screenshots, passthrough };
-        if level.has(Rule::EgressExports) {
+        if has_level_4_fields {
             let fields = Level4Fields { audio_coding, audio_mixing, selection, exports, webhooks };
             let version = if joins_show { Self::JoinsShow } else { Self::Level4 };
             return version(Box::new(kept), CanvasImages { backdrop, logo }, fields);

@@ -139,7 +139,7 @@ pub enum Content {
     },
     /// Something happened in the group. Only the system sends these.
     Tip(SystemMessage),
-    /// Words, which may be empty, with files. It needs [`crate::level::Rule::Attachments`].
+    /// Words, which may be empty, with files.
     TextWithFiles {
         /// The words.
         text: String,

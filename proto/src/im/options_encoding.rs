@@ -31,11 +31,7 @@ pub(super) struct StoredOptions {
 enum Reference {
     None,
     ReplyTo(Sequence),
-    /// It needs [`crate::level::Rule::Threads`].
-    Thread {
-        root: Sequence,
-        reply_to: Option<Sequence>,
-    },
+    Thread { root: Sequence, reply_to: Option<Sequence> },
 }
 
 impl From<MessageOptions> for StoredOptions {

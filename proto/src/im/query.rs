@@ -244,8 +244,7 @@ pub struct Search {
 /// How far a search has come. Results descend by time, then conversation, then sequence number.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SearchCursor {
-    /// At this time. `None` within one conversation, and in the cursors of earlier releases, which
-    /// go on in their order: conversations by id, messages of each from the last down.
+    /// At this time. `None` within one conversation.
     pub at: Option<LogTime>,
     pub conversation: ConversationId,
     /// Before this message.

@@ -13,8 +13,7 @@ use crate::time::LogTime;
 /// What every member sees of a thread that has replies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ThreadSummary {
-    /// How many replies it has. Recalled ones count; with `Rule::ThreadsDropRemoved`, deleted and
-    /// expired do not.
+    /// How many replies it has. Recalled ones count; deleted and expired ones do not.
     pub replies: u32,
     /// The newest reply.
     pub last_seq: Sequence,

@@ -1,9 +1,12 @@
-//! The table of rules: what came with each feature level. docs/reference/levels.md is generated
-//! from it.
+//! The table of rules: the commands, rows and behaviour that depend on the feature level.
 //!
-//! A line has the level, the part of the product, the rule's name, and a sentence for operators. A
-//! new rule gets the level that is not released yet. Rules are not stored, so names and order may
+//! A line has the level, the part of the product, the rule's name, and a sentence about it. A new
+//! rule gets the level that is not released yet. Rules are not stored, so names and order may
 //! change. The level of a released rule may not, because old logs are replayed by it.
+//!
+//! Rules above [`Level::FLOOR`] hold back what the previous release could not apply, and
+//! docs/reference/levels.md lists them for operators. A rule of the floor or below stays only while
+//! the replay of old logs, or the restore of old backups, asks for it.
 
 use super::Level;
 
@@ -256,6 +259,7 @@ rules! {
     7 Chat BlocksReachDevices "A block, and its end, make devices fetch the read marks, reactions and thread counts that it changes.";
     7 Chat DisabledTakesNoMessages "A user's private message to a disabled account is refused.";
     7 Chat ChatEndsWithWaitingRoom "The live chat of a closed room ends when its waiting room is turned off.";
+    7 Chat RightsVersion "A group notes each change of its members' rights beyond its dismissal, so that a restore knows whether it can come back as it was.";
     7 Access UsageOutlastsDeletion "A deleted application's usage is kept.";
     7 Access LastAdminStays "Operators cannot remove, disable or demote the last admin, even by requests at the same time.";
     7 Chat OidcConfirmations "A person's logins end when the identity provider has failed to confirm them for 12 hours.";
@@ -263,6 +267,7 @@ rules! {
     7 Storage BucketRetention "The retention of recordings and screenshots also deletes them from the bucket.";
     7 Library RetiredAssetIds "A reused idempotency key, session id or mirrored path does not give a new asset the id of a deleted one.";
     7 Library MarksStopReplacement "Marks that a video gets while its replacement waits for a review or a request stop that replacement.";
+    7 Library AssetsShowStreams "An asset that a task makes of a stream, or of its recording, notes that stream, whose ban then covers it.";
     7 Storage CopiesFollowVoters "Unless their number is configured, files have enough copies to survive the failures that the voters survive.";
     7 Storage FullNodeUnready "A node whose disk is at its reserve turns unready while other nodes have room.";
     7 Cluster PinnedKeys "The cluster stores each member's public key, and its links refuse any other key for that member.";

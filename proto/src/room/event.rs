@@ -30,8 +30,7 @@ pub enum LeaveReason {
     Moved,
     /// The node that carried it is gone, or was out of reach for too long.
     NodeLost,
-    /// The telephone that was dialled is busy or has declined. This and the next two need
-    /// `Rule::Telephone`.
+    /// The telephone that was dialled is busy or has declined.
     UserRejected,
     /// The telephone that was dialled does not exist, or has not answered.
     UserUnavailable,

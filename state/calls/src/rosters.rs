@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{AccountState, ChatCommand, ChatEvent, ChatReply, GroupId, UserId, event::ImportResult},
-    level::{Level, Rule},
+    level::Rule,
     store::{Batch, Overlay, View},
 };
 use serde::{Deserialize, Serialize};
@@ -48,11 +48,6 @@ impl Domain for Rosters {
     type Output = ();
     type Reject = NodeError;
     type Event = ();
-
-    fn level(command: &RosterCommand) -> Level {
-        let of_steps = command.steps.iter().map(Chat::level);
-        of_steps.fold(Rule::RosterImport.level(), Level::max)
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: RosterCommand) -> Result<(), NodeError> {
         rehearse(tx, &command)?;

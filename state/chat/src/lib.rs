@@ -170,11 +170,11 @@ pub use crate::{
             source::{ConversationExtent, MessageWrite},
         },
     },
-    remains::{LIVE_CHAT_ROWS, is_remains, prefixes_of_remains},
+    remains::{LIVE_CHAT_ROWS, is_remains, prefixes_of_remains, remove_remains},
     request_key::KeyedRequest,
     thread_cursor::ThreadCursor,
     traces::{
-        Trace, TraceKind, TracePage, TraceSearch, check_may_remove_traces, find_traces,
+        Trace, TraceKind, TracePage, TraceScope, TraceSearch, check_may_remove_traces, find_traces,
         remove_traces, retire_id,
     },
 };

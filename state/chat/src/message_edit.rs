@@ -218,7 +218,7 @@ pub(crate) fn empty(
     if tx.level.has(Rule::BareTombstones) {
         message::unindex_mentions(tx, conversation, &before);
     } else {
-        // Older nodes keep these, and all replicas must have the same rows.
+        // Earlier levels keep these, and the replay of a log must give the same rows.
         message.options = before.options;
         message.edited_at = before.edited_at;
     }

@@ -149,7 +149,7 @@ impl ApiKeyTable {
         self.0.nodes.values().filter_map(move |node| node.keys.get(name).copied())
     }
 
-    /// The vault, which the first node makes that finds the level high enough.
+    /// The vault, which the first node to start makes.
     #[must_use]
     pub fn vault(&self) -> Option<&Vault> {
         self.0.vault.as_ref()

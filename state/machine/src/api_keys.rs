@@ -100,13 +100,11 @@ impl Domain for ApiKeys {
     type Event = ();
 
     fn level(command: &ApiKeyCommand) -> Level {
-        if matches!(command, ApiKeyCommand::SettleWithdrawals) {
-            return Rule::RemovalWithdraws.level();
+        match command {
+            ApiKeyCommand::SettleWithdrawals => Rule::RemovalWithdraws.level(),
+            ApiKeyCommand::KeepSettings { .. } => Rule::KeptSecrets.level(),
+            _ => Level::FLOOR,
         }
-        if matches!(command, ApiKeyCommand::KeepSettings { .. }) {
-            return Rule::KeptSecrets.level();
-        }
-        Rule::StoredKeys.level()
     }
 
     fn apply(tx: &mut Transaction<'_>, command: ApiKeyCommand) -> Result<(), NodeError> {

@@ -18,7 +18,6 @@ use proto::{
     egress::EgressSpec,
     grant::ParticipantKind,
     id::{ApplicationName, Identity, RoomName},
-    level::{Level, Rule},
     time::LogTime,
 };
 use serde_json::json;
@@ -93,15 +92,6 @@ impl Permit {
     #[must_use]
     pub const fn bytes_max(self) -> u64 {
         self.bytes_max
-    }
-}
-
-/// The feature level from which commands may name a limit.
-#[must_use]
-pub const fn level_of(limit: Limit) -> Level {
-    match limit {
-        Limit::PlayedBytes => Rule::PlaybackLimit.level(),
-        _ => Rule::Applications.level(),
     }
 }
 

@@ -16,7 +16,6 @@ use proto::{
     application::ApplicationState,
     error::{ErrorCode, NodeError},
     id::ApplicationName,
-    level::{Level, Rule},
     store::{Direction, ScanControl, View as _, after_prefix},
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -64,10 +63,6 @@ impl Domain for ApplicationSweeps {
     type Output = SweepOutcome;
     type Reject = NodeError;
     type Event = ();
-
-    fn level(_: &SweepCommand) -> Level {
-        Rule::ApplicationStates.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: SweepCommand) -> Result<SweepOutcome, NodeError> {
         let SweepCommand { application, from } = command;

@@ -18,7 +18,7 @@ use proto::{
     egress::{Egress, EgressState},
     error::{ErrorCode, NodeError},
     id::{ApplicationName, RoomName},
-    level::{Level, Rule},
+    level::Rule,
     room::{RoomEvent, event::EventKind},
     store::View,
 };
@@ -97,24 +97,6 @@ impl Domain for Applications {
     type Output = ();
     type Reject = NodeError;
     type Event = ();
-
-    fn level(command: &ApplicationCommand) -> Level {
-        match command {
-            ApplicationCommand::Add(_, terms) | ApplicationCommand::Update(_, terms) => {
-                let levels = terms.limits.keys().copied().map(application_limits::level_of);
-                levels.fold(Rule::Applications.level(), Level::max)
-            }
-            ApplicationCommand::Forget(_) | ApplicationCommand::CountStreams(..) => {
-                Rule::Applications.level()
-            }
-            ApplicationCommand::Create { .. }
-            | ApplicationCommand::Change(..)
-            | ApplicationCommand::RotateSeed(..) => Rule::StoredKeys.level(),
-            ApplicationCommand::Suspend(..)
-            | ApplicationCommand::Delete(_)
-            | ApplicationCommand::FinishDeletion(_) => Rule::ApplicationStates.level(),
-        }
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: ApplicationCommand) -> Result<(), NodeError> {
         match command {

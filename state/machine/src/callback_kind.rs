@@ -1,6 +1,5 @@
 //! The kinds of the events that after-callbacks report.
 
-use proto::level::{Level, Rule};
 use serde::{Deserialize, Serialize};
 
 macro_rules! kinds {
@@ -71,16 +70,6 @@ kinds! {
 }
 
 impl Kind {
-    /// The feature level below which no subscription may name it: older nodes could not read that.
-    #[must_use]
-    pub fn level(self) -> Level {
-        if self <= Self::SmsReport {
-            Rule::Callbacks.level()
-        } else {
-            Rule::MoreCallbackKinds.level()
-        }
-    }
-
     /// Whether a subscription that names no kinds has it. The others are as frequent as messages.
     #[must_use]
     pub const fn is_default(self) -> bool {

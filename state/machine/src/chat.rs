@@ -11,7 +11,7 @@ use proto::{
         LiveChatAction, LiveChatId, Query, QueryKind, Reject, Sequence, UserId,
         command::AccountAction, limit::EXPIRE_ROWS_MAX,
     },
-    level::{Level, Rule},
+    level::Rule,
     room::{self, event::EventKind},
     store::View,
     time::LogTime,
@@ -55,10 +55,6 @@ impl Domain for Chat {
     type Output = ChatReply;
     type Reject = Reject;
     type Event = ChatEvent;
-
-    fn level(command: &ChatCommand) -> Level {
-        command.action.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: ChatCommand) -> Result<ChatReply, Reject> {
         let applications = tx.state().applications.clone();
@@ -183,7 +179,7 @@ impl Domain for Chat {
                 let key = [prefix.as_slice(), rest].concat();
                 let is_remains = state_chat::is_remains(tx, application, &key, row);
                 if is_remains {
-                    tx.batch.remove(key);
+                    state_chat::remove_remains(tx.rows, key, tx.batch);
                 }
                 usize::from(is_remains)
             });

@@ -38,8 +38,11 @@ pub trait Domain: 'static {
     /// What subscribers on every node receive.
     type Event: Clone + Send;
 
-    /// The feature level below which a command must not enter the log.
-    fn level(command: &Self::Command) -> Level;
+    /// The feature level below which a command must not enter the log. It is asked before a
+    /// proposal and never in replay, so only commands that are newer than the floor need an answer.
+    fn level(_command: &Self::Command) -> Level {
+        Level::FLOOR
+    }
 
     /// Applies a committed command, with the same result on every node.
     ///

@@ -24,7 +24,7 @@ use proto::{
     error::NodeError,
     id::{EgressId, Identity, IngressId, RoomName, StreamName},
     im::{ClientKey, DeviceId, GroupId, SessionId, UserId},
-    level::{Level, Rule},
+    level::Rule,
     store::View,
     time::LogTime,
 };
@@ -128,10 +128,6 @@ impl Domain for Endings {
     type Output = ();
     type Reject = NodeError;
     type Event = ();
-
-    fn level(_: &ContinueEndings) -> Level {
-        Rule::Endings.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, _: ContinueEndings) -> Result<(), NodeError> {
         if let Some(maker) = UNFINISHED.list(tx, &[], 1).pop() {

@@ -11,7 +11,7 @@ use proto::{
         EventKind, Ingress, IngressAction, IngressCommand, IngressEvent, IngressFault,
         IngressParticipant, Input, Reject, SHARED_BYTES_MAX, State as IngressState, ViewerAccess,
     },
-    level::{Level, Rule},
+    level::Rule,
     room,
     store::View,
 };
@@ -55,18 +55,6 @@ impl Domain for Ingresses {
     type Output = Option<Box<Ingress>>;
     type Reject = Reject;
     type Event = IngressEvent;
-
-    fn level(command: &IngressCommand) -> Level {
-        match command.action {
-            IngressAction::Create { input: Input::ViewedStream { .. }, .. }
-            | IngressAction::Finish { fault: Some(IngressFault::AccessEnded) } => {
-                Rule::IngressEndsWithAccess.level()
-            }
-            IngressAction::Create { input: Input::Url { .. }, .. }
-            | IngressAction::Finish { .. } => Rule::UrlIngress.level(),
-            _ => Level::BASE,
-        }
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: IngressCommand) -> Result<Self::Output, Reject> {
         let at = snapshot::advance(tx);

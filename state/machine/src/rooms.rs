@@ -4,7 +4,7 @@ use alloc::{collections::BTreeMap, string::String, vec, vec::Vec};
 
 use proto::{
     id::{Identity, ParticipantSid, RoomName, TrackSid},
-    level::{Level, Rule},
+    level::Rule,
     room::{
         self, LeaveReason, Participant, ParticipantState, Reject, RoomCommand,
         command::{ParticipantAction, RoomAction},
@@ -64,23 +64,6 @@ impl Domain for Rooms {
     type Output = ();
     type Reject = Reject;
     type Event = RoomDomainEvent;
-
-    fn level(command: &RoomCommand) -> Level {
-        match &command.action {
-            RoomAction::Revoke { .. } => Rule::TokenRevocation.level(),
-            RoomAction::SetPlayoutDelay { .. } => Rule::PlayoutDelay.level(),
-            RoomAction::Forward { .. } => Rule::Forwarding.level(),
-            RoomAction::Participant { action, .. } => match action {
-                ParticipantAction::Migrate { .. } | ParticipantAction::LeaveFrom { .. } => {
-                    Rule::Migration.level()
-                }
-                ParticipantAction::PublishWithTrailers { .. } => Rule::PacketTrailers.level(),
-                ParticipantAction::DataTracks(_) => Rule::DataTracks.level(),
-                _ => Level::BASE,
-            },
-            _ => Level::BASE,
-        }
-    }
 
     fn apply(tx: &mut Transaction<'_>, mut command: RoomCommand) -> Result<(), Reject> {
         let (at, level) = (snapshot::advance(tx), tx.level);
@@ -173,10 +156,6 @@ impl Domain for RoomTransactions {
     type Output = ();
     type Reject = Reject;
     type Event = ();
-
-    fn level(commands: &Vec<RoomCommand>) -> Level {
-        commands.iter().map(Rooms::level).fold(Rule::RoomTransactions.level(), Level::max)
-    }
 
     fn apply(tx: &mut Transaction<'_>, mut commands: Vec<RoomCommand>) -> Result<(), Reject> {
         let moved = refresh_moved(tx, &mut commands);

@@ -10,7 +10,7 @@ use proto::{
     error::NodeError,
     id::{ApplicationName, NodeId},
     im::UserId,
-    level::{Level, Rule},
+    level::Rule,
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
@@ -68,10 +68,6 @@ impl Domain for Usage {
     type Output = ();
     type Reject = NodeError;
     type Event = ();
-
-    fn level(_: &UsageCommand) -> Level {
-        Rule::Usage.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: UsageCommand) -> Result<(), NodeError> {
         match command {

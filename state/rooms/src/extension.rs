@@ -1,4 +1,4 @@
-//! What rooms hold for later rules, such as `Rule::PlayoutDelay` and `Rule::DataTracks`. Released
+//! What rooms hold for later features, such as the playout delay and data tracks. Released
 //! encodings have no place for it, so it follows the room or the member in its row, and only if
 //! there is any.
 

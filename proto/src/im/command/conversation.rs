@@ -32,8 +32,7 @@ pub struct ScheduledMessage {
     /// What will be sent.
     pub send: Send,
     pub at: LogTime,
-    /// The back end scheduled it. Before `Rule::ActingAsUser` its rights apply. From then on, this
-    /// only lets a sender write to a group without being a member.
+    /// The back end scheduled it. This lets a sender write to a group without being a member.
     pub by_backend: bool,
     /// Why it was refused when its time came.
     pub failure: Option<Reject>,

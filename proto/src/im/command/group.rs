@@ -27,7 +27,7 @@ pub enum GroupAction {
     Update(Box<GroupChange>),
     /// Replaces its rules. Owner.
     SetRules(Box<GroupRules>),
-    /// Dismisses it. Owner; of private groups only with `Rule::GroupOwnerDecides`.
+    /// Dismisses it. Owner.
     Dismiss,
     /// Joins, or asks to.
     Join {
@@ -53,7 +53,7 @@ pub enum GroupAction {
         /// Bans them until then, too; `LogTime(u64::MAX)`: for ever.
         ban_until: Option<LogTime>,
     },
-    /// Bans a user; a member only with `Rule::BanRemoves`. Administrators.
+    /// Bans a user, and removes them if they are a member. Administrators.
     Ban {
         user: UserId,
         /// Until when; `None`: for ever.

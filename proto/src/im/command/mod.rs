@@ -32,12 +32,8 @@ use super::{
     account::{NewAccount, Settings},
     id::{ClientKey, ConversationId, GroupId, Sequence, SessionId, UserId},
     live_chat::{LiveChatAction, LiveChatId},
-    message::Content,
 };
-use crate::{
-    level::{Level, Rule},
-    time::LogTime,
-};
+use crate::time::LogTime;
 
 /// A request to the replicated state. Variants below are append-only.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,7 +59,7 @@ pub enum Actor {
     },
     /// The application's back end or an administrator: may do everything that makes sense.
     Backend {
-        /// In whose name. With [`Rule::ActingAsUser`], that user's limits apply.
+        /// In whose name. That user's limits apply.
         user: Option<UserId>,
     },
 }
@@ -162,75 +158,4 @@ pub enum ChatAction {
         /// The records; one that exists is left as it is.
         channels: Vec<OldChannel>,
     },
-}
-
-impl ChatAction {
-    /// The feature level below which it must not enter the log.
-    #[must_use]
-    pub fn level(&self) -> Level {
-        let has_files =
-            self.has_content(|content| matches!(content, Content::TextWithFiles { .. }));
-        let of_content = if has_files { Rule::Attachments.level() } else { Level::BASE };
-        self.level_of_kind().max(of_content)
-    }
-
-    /// Whether any content that it carries passes the test.
-    fn has_content(&self, test: fn(&Content) -> bool) -> bool {
-        match self {
-            Self::Send(send) | Self::Schedule { send, .. } => test(&send.content),
-            Self::Message {
-                action:
-                    MessageAction::Edit { content } | MessageAction::EditWithOptions { content, .. },
-                ..
-            } => test(content),
-            Self::ImportMessages { messages, .. } => {
-                messages.iter().any(|message| test(&message.content))
-            }
-            Self::ImportHistory { rows, .. } => rows.iter().any(|row| match row {
-                HistoryRow::Message(message, extras) => {
-                    let mut earlier = extras.earlier_forms.iter();
-                    test(&message.content) || earlier.any(|form| test(&form.content))
-                }
-                HistoryRow::Unreadable { .. } => false,
-            }),
-            _ => false,
-        }
-    }
-
-    fn level_of_kind(&self) -> Level {
-        use ConversationAction::{FollowThread, ReadThread};
-        let rule = match self {
-            Self::Guarded { action, .. } => return action.level().max(Rule::RequestGuards.level()),
-            Self::Account {
-                action: AccountAction::ChangeRules(_) | AccountAction::UpdateProfileKeeping { .. },
-                ..
-            }
-            | Self::Group { action: GroupAction::ChangeRules(_), .. } => Rule::PartialUpdates,
-            Self::Group { action: GroupAction::JoinByLink { .. }, .. } => Rule::GroupLinkRights,
-            Self::Group { action: GroupAction::CreateChannel(_), .. } => Rule::Channels,
-            Self::Group {
-                action:
-                    GroupAction::CreateWithExtraRules { .. } | GroupAction::ChangeExtraRules { .. },
-                ..
-            } => Rule::GroupOwnerDecides,
-            Self::Message { action: MessageAction::EditWithOptions { .. }, .. } => {
-                Rule::EditOptions
-            }
-            Self::ImportHistory { .. } => Rule::HistoryImport,
-            Self::ImportChannels { .. } => Rule::ChannelImport,
-            Self::Send(send) if send.options.thread.is_some() => Rule::Threads,
-            Self::ImportMessages { messages, .. }
-                if messages.iter().any(|message| message.options.thread.is_some()) =>
-            {
-                Rule::Threads
-            }
-            Self::Conversation { action: ReadThread { .. } | FollowThread { .. }, .. } => {
-                Rule::Threads
-            }
-            Self::DeliveredMany(_) => Rule::BulkReceipts,
-            Self::Schedule { .. } | Self::CancelScheduled(_) => Rule::ScheduledMessages,
-            _ => return Level::BASE,
-        };
-        rule.level()
-    }
 }

@@ -19,7 +19,7 @@ use sdk_core::{
     Now,
     pb::{self, client_frame::Body as Request, server_frame::Body as Response},
 };
-use state_chat::TraceSearch;
+use state_chat::{TraceScope, TraceSearch};
 
 use crate::Violation;
 
@@ -134,7 +134,7 @@ impl Log {
     pub(super) fn erase(&mut self, now: Now, user: &UserId) {
         let at = LogTime(now.unix_ms);
         let authors = BTreeMap::from([(user.clone(), at)]);
-        let search = TraceSearch { group: None, authors: &authors, level: Level::MAX };
+        let search = TraceSearch { group: None, authors: &authors, scope: TraceScope::All };
 
         let mut next = Some(Vec::new());
         while let Some(from) = next {
@@ -196,7 +196,7 @@ pub(super) fn query(
 ) -> Result<Response, Error> {
     let query = Query { viewer: Some(user.clone()), kind: request.ask.ok_or(Error::Internal)? };
     let answer = state_chat::query(rows, LogTime(now.unix_ms), &query)?;
-    output::answer(&answer, &request.subject, Level::MAX).ok_or(Error::Internal)
+    output::answer(&answer, &request.subject).ok_or(Error::Internal)
 }
 
 pub(super) fn refusal(error: &Error) -> Response {

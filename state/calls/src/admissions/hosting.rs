@@ -7,7 +7,6 @@ use core::time::Duration;
 use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, RoomName},
-    level::{Level, Rule},
     room::{
         LeaveReason, Publication, Reject, RoomEvent,
         command::{ParticipantAction, RoomAction},
@@ -93,14 +92,6 @@ impl Domain for Hosting {
     type Output = ();
     type Reject = NodeError;
     type Event = ();
-
-    fn level(command: &HostingCommand) -> Level {
-        if matches!(command.action, HostingAction::Rename { .. }) {
-            Rule::GivenNames.level()
-        } else {
-            Rule::HostTools.level()
-        }
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: HostingCommand) -> Result<(), NodeError> {
         let HostingCommand { room, action } = command;

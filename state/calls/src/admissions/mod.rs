@@ -25,7 +25,7 @@ use alloc::{format, string::String, vec, vec::Vec};
 use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, RoomName},
-    level::{Level, Rule},
+    level::Rule,
     room::{self, LeaveReason, Reject, event::EventKind, model::NAME_BYTES_MAX},
     store::View,
 };
@@ -135,14 +135,6 @@ impl Domain for Admissions {
     type Output = ();
     type Reject = NodeError;
     type Event = ();
-
-    fn level(command: &AdmissionCommand) -> Level {
-        if command.action == AdmissionAction::EndMeeting {
-            Rule::DeleteClosedRoom.level()
-        } else {
-            Rule::Admissions.level()
-        }
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: AdmissionCommand) -> Result<(), NodeError> {
         let AdmissionCommand { room, action } = command;

@@ -13,7 +13,6 @@ use core::ops::RangeInclusive;
 use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, RoomName},
-    level::{Level, Rule},
     room::Reject,
     store::View,
     time::LogTime,
@@ -124,10 +123,6 @@ impl Domain for Polls {
     type Output = Poll;
     type Reject = NodeError;
     type Event = ();
-
-    fn level(_: &PollCommand) -> Level {
-        Rule::Polls.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: PollCommand) -> Result<Poll, NodeError> {
         let PollCommand { room, id, action } = command;

@@ -26,7 +26,6 @@ use alloc::{format, string::String, vec, vec::Vec};
 use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, NodeId, RoomName, RoomSid},
-    level::{Level, Rule},
     media::PlayoutDelay,
     room::{self, RoomSettings, model::NAME_BYTES_MAX},
 };
@@ -54,13 +53,13 @@ pub const POOLS_MAX: usize = 1_024;
 pub const JOBS_MAX: usize = 65_536;
 /// Most jobs of one room.
 pub const JOBS_OF_ROOM_MAX: usize = 1_024;
-/// Most jobs of a room and its breakout rooms, with [`Rule::MeetingQuotas`].
+/// Most jobs of a room and its breakout rooms, with `Rule::MeetingQuotas`.
 pub const JOBS_OF_MEETING_MAX: usize = JOBS_MAX / 8;
 /// Most dispatches of one room, without that of the unnamed agent.
 pub const DISPATCHES_OF_ROOM_MAX: usize = 32;
 /// Most bytes of metadata and attributes in all dispatches of one room, which share a row.
 pub const DISPATCH_BYTES_OF_ROOM_MAX: usize = 768 << 10;
-/// The same for a room and its breakout rooms, with [`Rule::MeetingQuotas`].
+/// The same for a room and its breakout rooms, with `Rule::MeetingQuotas`.
 pub const DISPATCH_BYTES_OF_MEETING_MAX: usize = 8 << 20;
 /// A job is not restarted after this many failures in a row.
 pub const ATTEMPTS_MAX: u32 = 5;
@@ -167,10 +166,6 @@ impl Domain for Agents {
     type Output = ();
     type Reject = NodeError;
     type Event = AgentEvent;
-
-    fn level(_: &AgentCommand) -> Level {
-        Rule::Agents.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: AgentCommand) -> Result<(), NodeError> {
         match command {

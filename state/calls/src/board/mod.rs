@@ -27,7 +27,7 @@ use alloc::{format, string::String};
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,
-    level::{Level, Rule},
+    level::Rule,
     room::{self, event::EventKind},
 };
 use state_machine::{Domain, Growth, Transaction, blobs};
@@ -63,16 +63,6 @@ impl Domain for Boards {
     type Output = u32;
     type Reject = NodeError;
     type Event = ();
-
-    fn level(command: &BoardCommand) -> Level {
-        match command.action {
-            BoardAction::SetPageWithinShare(_) => Rule::MeetingQuotas.level(),
-            BoardAction::Document { .. }
-            | BoardAction::RemoveAllPages
-            | BoardAction::SetView(_) => Rule::BoardDocuments.level(),
-            _ => Rule::Whiteboards.level(),
-        }
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: BoardCommand) -> Result<u32, NodeError> {
         let BoardCommand { room, actor, action } = command;

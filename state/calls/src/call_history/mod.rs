@@ -26,13 +26,7 @@ mod webhook;
 
 use alloc::{collections::BTreeSet, vec::Vec};
 
-use proto::{
-    error::NodeError,
-    id::NodeId,
-    im::UserId,
-    level::{Level, Rule},
-    room,
-};
+use proto::{error::NodeError, id::NodeId, im::UserId, level::Rule, room};
 use state_machine::{
     Domain, Growth, Tick, Transaction,
     application_sweep::{ROWS_EACH, Sweep},
@@ -66,10 +60,6 @@ impl Domain for CallHistory {
     type Output = ();
     type Reject = NodeError;
     type Event = Evicted;
-
-    fn level(_: &CallHistoryCommand) -> Level {
-        Rule::CallHistory.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: CallHistoryCommand) -> Result<(), NodeError> {
         match command {

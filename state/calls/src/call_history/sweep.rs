@@ -3,7 +3,7 @@
 use alloc::{collections::BTreeSet, vec};
 use core::time::Duration;
 
-use proto::{id::NodeId, level::Rule, store::View, time::LogTime};
+use proto::{id::NodeId, store::View, time::LogTime};
 use state_machine::{Tick, Transaction};
 
 use super::{
@@ -32,10 +32,6 @@ enum Removal {
 }
 
 pub(super) fn due(tick: &Tick<'_>) -> Option<CallHistoryCommand> {
-    if !tick.level.has(Rule::CallHistory) {
-        return None;
-    }
-
     let suspects = SUSPECTS.list(tick.rows, &[], SESSIONS_MAX);
     let suspected_nodes = suspects.iter().map(|suspect| suspect.node);
     let lost_nodes: BTreeSet<NodeId> =

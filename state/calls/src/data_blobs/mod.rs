@@ -13,7 +13,7 @@ use alloc::{format, vec::Vec};
 use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, ParticipantSid, RoomName},
-    level::{Level, Rule},
+    level::Rule,
     room::{
         self, LeaveReason, Reject,
         data_blob::{DATA_BLOB_BYTES_MAX, DATA_BLOBS_MAX, DataBlob},
@@ -53,10 +53,6 @@ impl Domain for DataBlobs {
     type Output = ();
     type Reject = NodeError;
     type Event = ();
-
-    fn level(_: &DataBlobCommand) -> Level {
-        Rule::DataBlobs.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: DataBlobCommand) -> Result<(), NodeError> {
         let DataBlobCommand::Store(owner, blob) = command;

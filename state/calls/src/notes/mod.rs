@@ -8,7 +8,6 @@ use alloc::{format, string::String, vec::Vec};
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,
-    level::{Level, Rule},
     room::{self, event::EventKind},
     store::View,
     time::LogTime,
@@ -72,10 +71,6 @@ impl Domain for Notes {
     type Output = Note;
     type Reject = NodeError;
     type Event = ();
-
-    fn level(_: &NoteCommand) -> Level {
-        Rule::Notes.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: NoteCommand) -> Result<Note, NodeError> {
         let NoteCommand { room, id, action } = command;

@@ -24,7 +24,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, RoomName},
     im::UserId,
-    level::{Level, Rule},
+    level::Rule,
     room::{self, event::EventKind},
     store::View,
 };
@@ -84,22 +84,6 @@ impl Domain for OwnedRooms {
     type Output = OwnedRoomOutput;
     type Reject = NodeError;
     type Event = OwnedRoomEvent;
-
-    fn level(command: &OwnedRoomCommand) -> Level {
-        match command {
-            OwnedRoomCommand::WithSpareCode(..) => Rule::Endings.level(),
-            OwnedRoomCommand::Change { action: OwnedRoomAction::Transfer(_), .. }
-            | OwnedRoomCommand::Stream(OwnedStreamCommand::Change {
-                action: OwnedStreamAction::Transfer { .. },
-                ..
-            }) => Rule::OwnerTransfer.level(),
-            OwnedRoomCommand::Stream(_) => Rule::OwnedStreams.level(),
-            OwnedRoomCommand::ShareRecording(_) | OwnedRoomCommand::RevokeRecordingLink { .. } => {
-                Rule::RecordingLinks.level()
-            }
-            _ => Rule::OwnedRooms.level(),
-        }
-    }
 
     fn apply(
         tx: &mut Transaction<'_>,

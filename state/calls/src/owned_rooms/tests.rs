@@ -20,6 +20,7 @@ use proto::{
         command::{AccountAction, RelationAction},
         id::ClientKey,
     },
+    level::Level,
     room::command::RoomAction,
     store::space,
 };

@@ -9,7 +9,6 @@ use proto::{
     },
     error::{ErrorCode, NodeError},
     id::EgressId,
-    level::{Level, Rule},
     room,
 };
 use state_machine::{
@@ -36,10 +35,6 @@ impl Domain for ParticipantEgresses {
     type Output = Option<Box<Egress>>;
     type Reject = NodeError;
     type Event = ();
-
-    fn level(by_user: &Self::Command) -> Level {
-        Egresses::level(&by_user.command).max(Rule::UserQuotas.level())
-    }
 
     fn apply(tx: &mut Transaction<'_>, by_user: Self::Command) -> Result<Self::Output, NodeError> {
         let ByUser { mut user, command, .. } = by_user;

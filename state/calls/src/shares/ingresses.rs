@@ -9,7 +9,6 @@ use proto::{
         INGRESSES_MAX, INGRESSES_OF_ROOM_MAX, Ingress, IngressAction, IngressCommand,
         IngressParticipant, METADATA_ALLOWANCE_BYTES, SHARED_BYTES_MAX,
     },
-    level::{Level, Rule},
     room,
 };
 use state_machine::{
@@ -52,10 +51,6 @@ impl Domain for ParticipantIngresses {
     type Reject = NodeError;
     type Event = ();
 
-    fn level(by_user: &Self::Command) -> Level {
-        Ingresses::level(&by_user.command).max(Rule::UserQuotas.level())
-    }
-
     fn apply(tx: &mut Transaction<'_>, by_user: Self::Command) -> Result<Self::Output, NodeError> {
         let ByUser { user, lineage, command } = by_user;
         check_ingress_of_participant(tx.state(), &command)?;
@@ -85,15 +80,9 @@ impl Domain for ParticipantIngresses {
     }
 }
 
-/// Checks a participant's command against all shares but the user's. Without [`Rule::UserQuotas`]
-/// only the submitting node does this.
-///
-/// # Errors
-/// A share is used up, or the room is a breakout room that has ended.
-pub fn check_ingress_of_participant(
-    state: &State,
-    command: &IngressCommand,
-) -> Result<(), NodeError> {
+/// Checks a participant's command against all shares but the user's. It also refuses a
+/// breakout room that has ended.
+fn check_ingress_of_participant(state: &State, command: &IngressCommand) -> Result<(), NodeError> {
     let Some(addition) = Addition::of(state, command) else { return Ok(()) };
     let room = &addition.guest.room;
     // Its ingress would never be deleted, and the meeting's hosts would not see it.

@@ -26,7 +26,7 @@ pub use self::{
     egresses::{KEPT_EGRESSES_OF_USER_MAX, ParticipantEgresses},
     ingresses::{
         IngressShare, MEETING_INGRESSES_MAX, PARTICIPANT_INGRESSES_MAX, ParticipantIngresses,
-        USER_INGRESSES_MAX, check_ingress_of_participant,
+        USER_INGRESSES_MAX,
     },
 };
 

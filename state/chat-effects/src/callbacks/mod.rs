@@ -25,7 +25,6 @@ use proto::{
     application::claimant,
     error::NodeError,
     im::{self, ChatReply, ConversationId, DeviceId, Sequence, UserId},
-    level::{Level, Rule},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -111,21 +110,6 @@ impl Domain for Callbacks {
     type Output = ChatReply;
     type Reject = NodeError;
     type Event = CallbackQueueEvent;
-
-    fn level(command: &CallbackCommand) -> Level {
-        match command {
-            CallbackCommand::WithContext { command, .. } => {
-                Chat::level(command).max(Rule::Callbacks.level())
-            }
-            CallbackCommand::Subscribe(terms) if application_of(&terms.name).is_some() => {
-                Rule::Applications.level()
-            }
-            CallbackCommand::Subscribe(terms) => {
-                terms.kinds.iter().map(|kind| kind.level()).fold(Rule::Callbacks.level(), Ord::max)
-            }
-            _ => Rule::Callbacks.level(),
-        }
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: CallbackCommand) -> Result<ChatReply, NodeError> {
         match command {

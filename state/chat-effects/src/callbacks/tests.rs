@@ -285,17 +285,3 @@ proptest! {
         }
     }
 }
-
-#[test]
-fn a_context_does_not_lower_the_level_that_a_chat_command_needs() {
-    let level = |command| {
-        Callbacks::level(&CallbackCommand::WithContext {
-            command: Box::new(command),
-            context: "7".into(),
-        })
-    };
-    let cancel = ChatAction::CancelScheduled(ClientKey::default());
-
-    assert_eq!(level(message("bob", 1)), Level::NOTIFY);
-    assert_eq!(level(chat::ChatCommand { action: cancel, ..message("bob", 1) }), Level::STORE);
-}

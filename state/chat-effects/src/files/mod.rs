@@ -37,7 +37,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
     im::UserId,
-    level::{Level, Rule},
+    level::Rule,
 };
 use serde_json::json;
 use state_machine::{
@@ -86,10 +86,6 @@ impl Domain for Files {
     type Output = Option<File>;
     type Reject = NodeError;
     type Event = FileEvent;
-
-    fn level(_: &FileCommand) -> Level {
-        Rule::Files.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: FileCommand) -> Result<Option<File>, NodeError> {
         let file = match command {

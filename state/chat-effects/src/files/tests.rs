@@ -15,6 +15,7 @@ use proto::{
         },
         message::{self, RemovalReason},
     },
+    level::Level,
     store::{Batch, space},
 };
 use state_machine::{chat::Chat, testing::Replica};

@@ -11,7 +11,7 @@ use alloc::{boxed::Box, collections::BTreeMap, string::String, vec::Vec};
 use proto::{
     error::{ErrorCode, NodeError},
     im::{UserId, id::SessionId},
-    level::{Level, Rule},
+    level::Rule,
     room,
     store::View,
 };
@@ -55,15 +55,6 @@ impl Domain for ChatInvitations {
     type Output = Option<calls::Call>;
     type Reject = NodeError;
     type Event = calls::ChatCallEvent;
-
-    fn level(command: &ChatInvitationCommand) -> Level {
-        match command {
-            ChatInvitationCommand::Call(_) => Rule::ChatCalls.level(),
-            ChatInvitationCommand::Link(_) => Rule::GroupLinks.level(),
-            ChatInvitationCommand::CallByLogin { .. } => Rule::ChatCallRights.level(),
-            ChatInvitationCommand::Once(..) => Rule::RequestGuards.level(),
-        }
-    }
 
     fn apply(
         tx: &mut Transaction<'_>,

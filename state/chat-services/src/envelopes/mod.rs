@@ -13,7 +13,6 @@ use core::time::Duration;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{LiveChatId, UserId},
-    level::{Level, Rule},
     room::RoomEvent,
     store::View,
     time::LogTime,
@@ -64,10 +63,6 @@ impl Domain for Envelopes {
     type Reject = NodeError;
     /// An envelope that has opened or ended.
     type Event = Envelope;
-
-    fn level(_: &EnvelopeCommand) -> Level {
-        Rule::RedEnvelopes.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: EnvelopeCommand) -> Result<Output, NodeError> {
         let envelope = match command {

@@ -19,10 +19,7 @@ mod rows;
 #[cfg(test)]
 mod tests;
 
-use proto::{
-    error::NodeError,
-    level::{Level, Rule},
-};
+use proto::error::NodeError;
 use state_machine::{Domain, Growth, Transaction, chat::apply_once, erasure_table};
 pub use state_machine::{
     erasure_table::{Erasure, of_user, purge_owed_since},
@@ -49,13 +46,6 @@ impl Domain for Erasures {
     type Reject = NodeError;
     /// Somebody was erased, so the nodes owe a purge.
     type Event = ();
-
-    fn level(command: &ErasureCommand) -> Level {
-        let ErasureCommand::RemoveTraces { traces, .. } = command else {
-            return Rule::Erasure.level();
-        };
-        traces.iter().map(|trace| trace.kind.level()).fold(Rule::Erasure.level(), Level::max)
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: ErasureCommand) -> Result<Output, NodeError> {
         match command {

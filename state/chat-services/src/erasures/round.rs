@@ -4,9 +4,13 @@
 use alloc::{collections::BTreeMap, vec::Vec};
 use core::mem;
 
-use proto::{im::GroupId, level::Level, store::View};
+use proto::{
+    im::GroupId,
+    level::{Level, Rule},
+    store::View,
+};
 use serde::{Deserialize, Serialize};
-use state_chat::{Trace, TraceKind, TraceSearch};
+use state_chat::{Trace, TraceKind, TraceScope, TraceSearch};
 
 use super::{Cursor, ErasureCommand, Output, Removal, rows};
 
@@ -56,7 +60,10 @@ impl Round {
         let authors: BTreeMap<_, _> =
             self.removals.iter().map(|removal| (removal.user.clone(), removal.until())).collect();
         let room = TRACES_MAX.saturating_sub(found.len());
-        let search = TraceSearch { group: self.group.as_ref(), authors: &authors, level };
+        // A restore repeats erasures at a level below the floor.
+        let scope =
+            if level.has(Rule::WholeRemoval) { TraceScope::All } else { TraceScope::Writings };
+        let search = TraceSearch { group: self.group.as_ref(), authors: &authors, scope };
         let page = state_chat::find_traces(rows, search, from, room);
         let is_due = |trace: &Trace| self.removals.iter().any(|removal| removal.covers(trace));
         found.extend(page.traces.into_iter().filter(is_due));

@@ -21,7 +21,6 @@ use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
     im::{AccountState, ChatEvent, UserId},
-    level::{Level, Rule},
     store::View,
     time::LogTime,
 };
@@ -138,10 +137,6 @@ impl Domain for Exports {
     type Output = ();
     type Reject = NodeError;
     type Event = ();
-
-    fn level(_: &ExportCommand) -> Level {
-        Rule::PersonExport.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: ExportCommand) -> Result<(), NodeError> {
         match command {

@@ -23,7 +23,6 @@ use core::time::Duration;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{LiveChatId, UserId, limit::KEYS_KEPT},
-    level::{Level, Rule},
     room::RoomEvent,
     time::LogTime,
 };
@@ -123,10 +122,6 @@ impl Domain for Gifts {
     type Output = Sum;
     type Reject = NodeError;
     type Event = GiftEvent;
-
-    fn level(_: &GiftCommand) -> Level {
-        Rule::Gifts.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: GiftCommand) -> Result<Sum, NodeError> {
         match command {

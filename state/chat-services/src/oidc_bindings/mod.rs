@@ -90,11 +90,10 @@ impl Domain for OidcBindings {
 
     fn level(command: &OidcCommand) -> Level {
         match command {
-            OidcCommand::LogIn { .. } => Rule::ChatOidc.level(),
             OidcCommand::Recheck { step: RecheckStep::RenewUnconfirmed { .. }, .. } => {
                 Rule::OidcConfirmations.level()
             }
-            OidcCommand::Recheck { .. } => Rule::OidcRechecks.level(),
+            _ => Level::FLOOR,
         }
     }
 

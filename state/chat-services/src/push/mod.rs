@@ -19,7 +19,6 @@ use alloc::{boxed::Box, vec::Vec};
 use proto::{
     error::{ErrorCode, NodeError},
     im::{self as chat, AccountState, Actor, UserId},
-    level::{Level, Rule},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
@@ -125,10 +124,6 @@ impl Domain for Push {
     type Output = LogTime;
     type Reject = NodeError;
     type Event = PushEvent;
-
-    fn level(_: &PushCommand) -> Level {
-        Rule::Push.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: PushCommand) -> Result<LogTime, NodeError> {
         match command {

@@ -20,7 +20,7 @@ use core::time::Duration;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{self, Actor, GroupId, UserId, command::MessageAction, message::RemovalReason},
-    level::{Level, Rule},
+    level::Rule,
     store::View,
 };
 use serde_json::json;
@@ -71,21 +71,6 @@ impl Domain for Reports {
     type Output = ();
     type Reject = NodeError;
     type Event = ();
-
-    fn level(command: &ReportCommand) -> Level {
-        match command {
-            ReportCommand::Report(_) | ReportCommand::Review { .. } | ReportCommand::Expire => {
-                Rule::MessageReports.level()
-            }
-            ReportCommand::ReportUser(_) | ReportCommand::RemoveMessages { .. } => {
-                Rule::UserReports.level()
-            }
-            ReportCommand::Once(_, command) => {
-                Rule::RequestGuards.level().max(Self::level(command))
-            }
-            ReportCommand::ReviewInGroup { .. } => Rule::GroupReports.level(),
-        }
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: ReportCommand) -> Result<(), NodeError> {
         match command {

@@ -14,7 +14,7 @@ pub enum Channel {
     /// As a text.
     #[default]
     Sms,
-    /// Read out in a call. It needs [`proto::level::Rule::VoiceMessages`].
+    /// Read out in a call.
     Voice,
 }
 

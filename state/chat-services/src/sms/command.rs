@@ -14,7 +14,7 @@ use super::{
     AttemptId, Category, Cause, Digest, Fallback, MessageId, Recipient, Status,
     calls::CodeCall,
     carriers::Link,
-    catalog::{Catalog, Edit, Usage},
+    catalog::{Catalog, Edit},
     codes::{CodeRequest, LogIn},
     last_resort::{Unread, Verdict},
     limits::Scope,
@@ -85,32 +85,6 @@ pub enum SmsCommand {
     /// As [`Self::RequestCode`]. If its message is a call and one stands by for the requester's
     /// present code, that call is queued instead, and the present code stays.
     RequestCodeWithCall(Box<CodeRequest>, CodeCall),
-}
-
-impl SmsCommand {
-    /// Whether it holds anything that nodes without voice messages cannot read.
-    pub(super) fn concerns_calls(&self) -> bool {
-        match self {
-            Self::SendWithCalls(..) | Self::RequestCodeWithCall(..) => true,
-            Self::Send(batch) => batch.messages.iter().any(|message| message.category.is_call()),
-            Self::RequestCode(request) => request.message.category.is_call(),
-            Self::Edit { edit: Edit::Put { spec, .. }, .. } => {
-                matches!(spec.usage, Usage::Voice { .. })
-            }
-            Self::Record(reports) => reports.iter().any(Report::ends_call),
-            Self::Cancel(_)
-            | Self::Decide { .. }
-            | Self::SetLink { .. }
-            | Self::Edit { .. }
-            | Self::LogIn(_)
-            | Self::Bind(_)
-            | Self::Unbind { .. }
-            | Self::OptOut { .. }
-            | Self::OptIn(_)
-            | Self::Remind(_)
-            | Self::Expire => false,
-        }
-    }
 }
 
 /// A message to be queued.
@@ -193,16 +167,6 @@ pub enum Report {
     },
     /// A phone replied START.
     Start(Digest),
-}
-
-impl Report {
-    const fn ends_call(&self) -> bool {
-        let Self::Receipt(receipt) = self else { return false };
-        matches!(
-            receipt.delivery,
-            Delivery::Answered { .. } | Delivery::Failed(Cause::Busy | Cause::NoAnswer)
-        )
-    }
 }
 
 /// The end of a submission.

@@ -37,7 +37,6 @@ use alloc::{string::String, vec, vec::Vec};
 use proto::{
     error::{ErrorCode, NodeError},
     im::{self, AccountState},
-    level::{Level, Rule},
     store::View,
 };
 use state_machine::{
@@ -113,10 +112,6 @@ impl Domain for Sms {
     type Output = Output;
     type Reject = NodeError;
     type Event = SmsEvent;
-
-    fn level(command: &SmsCommand) -> Level {
-        if command.concerns_calls() { Rule::VoiceMessages.level() } else { Rule::Sms.level() }
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: SmsCommand) -> Result<Output, NodeError> {
         match command {

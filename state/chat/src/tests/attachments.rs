@@ -2,18 +2,15 @@
 
 use alloc::{boxed::Box, format, string::String, vec::Vec};
 
-use proto::{
-    im::{
-        Body, ChatAction, ChatReply, Content, MessageOptions, Reject,
-        command::{MessageAction, Send},
-        limit::{ATTACHMENTS_MAX, CONTENT_BYTES_MAX},
-        message::{Attachment, File},
-        reject::LimitKind,
-    },
-    level::Rule,
+use proto::im::{
+    Body, ChatReply, Content, MessageOptions, Reject,
+    command::MessageAction,
+    limit::{ATTACHMENTS_MAX, CONTENT_BYTES_MAX},
+    message::{Attachment, File},
+    reject::LimitKind,
 };
 
-use super::make::{World, between, key, text};
+use super::make::{World, between, text};
 use crate::plain_text;
 
 fn with_files(words: &str, names: &[&str]) -> Content {
@@ -65,22 +62,4 @@ fn an_edit_keeps_the_files_unless_it_names_others_or_none() {
 fn a_search_reads_the_words_and_every_name() {
     let searchable = plain_text(&with_files("plans", &["cellar.pdf", "roof.pdf"]));
     assert!(["plans", "cellar", "roof"].iter().all(|word| searchable.contains(word)));
-}
-
-#[test]
-fn no_command_with_files_enters_the_log_of_an_older_cluster() {
-    let content = with_files("", &["a"]);
-    let conversation = between("ada", "bob");
-    let edit = MessageAction::Edit { content: Box::new(content.clone()) };
-    let options = MessageOptions::default();
-    let send = Box::new(Send { conversation: conversation.clone(), key: key(1), content, options });
-
-    for action in [
-        ChatAction::Send(send.clone())
-            .having_seen(proto::im::command::Seen::UpTo(Default::default())),
-        ChatAction::Schedule { send, at: Default::default() },
-        ChatAction::Message { conversation, seq: Default::default(), action: edit },
-    ] {
-        assert_eq!(action.level(), Rule::Attachments.level(), "{action:?}");
-    }
 }

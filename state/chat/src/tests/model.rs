@@ -5,7 +5,10 @@ use alloc::{collections::BTreeMap, vec::Vec};
 
 use proptest::prelude::*;
 use proto::{
-    im::{ChatCommand, ChatEvent, CommandOutput, Reject},
+    im::{
+        ChatAction, ChatCommand, ChatEvent, CommandOutput, Reject,
+        command::{ConversationAction, GroupAction},
+    },
     level::Level,
     store::{Batch, Memory},
 };
@@ -32,6 +35,24 @@ fn run_at_level(
     result
 }
 
+/// Whether a log of level 0 can hold this action of a random history.
+fn exists_at_level_0(action: &ChatAction) -> bool {
+    use ConversationAction::{FollowThread, ReadThread};
+
+    match action {
+        ChatAction::Send(send) => send.options.thread.is_none(),
+        ChatAction::ImportMessages { messages, .. } => {
+            messages.iter().all(|message| message.options.thread.is_none())
+        }
+        ChatAction::Group { action: GroupAction::ChangeExtraRules { .. }, .. }
+        | ChatAction::Conversation { action: ReadThread { .. } | FollowThread { .. }, .. }
+        | ChatAction::DeliveredMany(_)
+        | ChatAction::Schedule { .. }
+        | ChatAction::CancelScheduled(_) => false,
+        _ => true,
+    }
+}
+
 proptest! {
     #![proptest_config(config(192))]
 
@@ -40,7 +61,7 @@ proptest! {
         let mut rows = Memory::default();
         for (index, step) in steps.iter().enumerate() {
             let level = if index < raise { Level::BASE } else { Level::MAX };
-            if step.1.action.level() > level {
+            if level == Level::BASE && !exists_at_level_0(&step.1.action) {
                 continue;
             }
             let _outcome = run_at_level(&mut rows, level, step);

@@ -4,7 +4,6 @@ use alloc::{collections::BTreeMap, vec, vec::Vec};
 
 use proto::{
     im::{ConversationId, Group, GroupId, Message, Sequence, UserId, command::ScheduledMessage},
-    level::{Level, Rule},
     store::{Direction, ScanControl, View, after_prefix},
     time::LogTime,
 };
@@ -20,7 +19,7 @@ const PAGE_ROWS: usize = 512;
 /// The tables whose keys begin with a group or a conversation.
 const OF_CONVERSATIONS: [u8; 4] =
     [table::GROUP, table::JOIN_REQUEST, table::MESSAGE, table::REACTION];
-/// The tables whose keys begin with the author. They need [`Rule::WholeRemoval`].
+/// The tables whose keys begin with the author. Only [`TraceScope::All`] reads them.
 const OF_AUTHORS: [u8; 4] = [table::REQUEST_OUT, table::SCHEDULED, table::OWN, table::FOLLOWING];
 
 /// Whose traces are looked for, and where.
@@ -30,8 +29,34 @@ pub struct TraceSearch<'a> {
     pub group: Option<&'a GroupId>,
     /// Of each, what they wrote up to this time.
     pub authors: &'a BTreeMap<UserId, LogTime>,
-    /// Only the kinds of traces that this level has are found.
-    pub level: Level,
+    /// Which kinds of traces are found.
+    pub scope: TraceScope,
+}
+
+/// The kinds of traces that a search finds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TraceScope {
+    /// Announcements, requests to join, messages and reactions.
+    Writings,
+    /// Every kind.
+    All,
+}
+
+impl TraceScope {
+    const fn includes(self, kind: TraceKind) -> bool {
+        match kind {
+            TraceKind::Announcement
+            | TraceKind::JoinRequest
+            | TraceKind::Message(_)
+            | TraceKind::Reactions(_) => true,
+            TraceKind::FriendRequest
+            | TraceKind::Follow
+            | TraceKind::Scheduled(_)
+            | TraceKind::Card
+            | TraceKind::Renaming(_)
+            | TraceKind::MadeGroup => matches!(self, Self::All),
+        }
+    }
 }
 
 /// What some rows have of some users.
@@ -88,7 +113,7 @@ impl TraceSearch<'_> {
     /// none is sent behind the walk.
     fn prefixes(&self) -> Vec<(Vec<u8>, u8)> {
         let mut prefixes = Vec::from(OF_CONVERSATIONS.map(|table| (self.prefix_of(table), table)));
-        if self.level.has(Rule::WholeRemoval) {
+        if self.scope == TraceScope::All {
             for author in self.authors.keys() {
                 let of_author = |table| Some((self.prefix_of_author(table, author)?, table));
                 prefixes.extend(OF_AUTHORS.into_iter().filter_map(of_author));
@@ -119,7 +144,7 @@ impl TraceSearch<'_> {
 
     fn wants(&self, trace: &Trace) -> bool {
         let is_within = self.group.is_none() || trace.conversation.group() == self.group;
-        is_within && self.authors.contains_key(&trace.user) && trace.kind.level() <= self.level
+        is_within && self.authors.contains_key(&trace.user) && self.scope.includes(trace.kind)
     }
 
     fn trace_in(&self, rows: &dyn View, table: u8, mut key: Rest<'_>, row: &[u8]) -> Option<Trace> {
@@ -169,7 +194,7 @@ impl TraceSearch<'_> {
 
     /// A removal within a group never ends that group.
     fn made_group(&self, rows: &dyn View, mut key: Rest<'_>) -> Option<Trace> {
-        if self.group.is_some() || !self.level.has(Rule::WholeRemoval) {
+        if self.group.is_some() || self.scope != TraceScope::All {
             return None;
         }
 

@@ -22,14 +22,14 @@ use proto::{
         Account, AccountState, Actor, Body, ClientKey, Content, ConversationId, GroupId, Message,
         Reject, Role, Sequence, UserId, message::SystemMessage,
     },
-    level::{Level, Rule},
+    level::Level,
     store::{Batch, View},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
 
 pub use self::{
-    find::{TracePage, TraceSearch, find_traces},
+    find::{TracePage, TraceScope, TraceSearch, find_traces},
     remove::remove_traces,
 };
 use crate::{
@@ -75,22 +75,6 @@ pub enum TraceKind {
 }
 
 impl TraceKind {
-    /// The feature level below which it must not enter the log.
-    #[must_use]
-    pub const fn level(self) -> Level {
-        match self {
-            Self::Announcement | Self::JoinRequest | Self::Message(_) | Self::Reactions(_) => {
-                Rule::Erasure.level()
-            }
-            Self::FriendRequest
-            | Self::Follow
-            | Self::Scheduled(_)
-            | Self::Card
-            | Self::Renaming(_)
-            | Self::MadeGroup => Rule::WholeRemoval.level(),
-        }
-    }
-
     /// Whether it outlasts an erasure. A class keeps its group, and the group its name, when the
     /// teacher who made it is erased.
     #[must_use]

@@ -7,7 +7,6 @@ use alloc::{string::String, vec::Vec};
 
 use proto::{
     error::NodeError,
-    level::{Level, Rule},
     store::{Batch, View},
 };
 use serde::{Deserialize, Serialize};
@@ -84,15 +83,6 @@ impl Domain for Backups {
     type Output = ();
     type Reject = NodeError;
     type Event = ();
-
-    fn level(command: &BackupCommand) -> Level {
-        match command {
-            BackupCommand::Record { .. } => Rule::BackupRecords.level(),
-            BackupCommand::RecordLocation(_)
-            | BackupCommand::RecordFailure { .. }
-            | BackupCommand::ForgetLocation { .. } => Rule::BackupLocations.level(),
-        }
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: BackupCommand) -> Result<(), NodeError> {
         match command {

@@ -9,7 +9,6 @@ use alloc::{format, string::String, vec, vec::Vec};
 
 use proto::{
     error::{ErrorCode, NodeError},
-    level::{Level, Rule},
     store::View,
     time::LogTime,
 };
@@ -85,10 +84,6 @@ impl Domain for Certificates {
     type Reject = NodeError;
     /// A certificate was stored.
     type Event = ();
-
-    fn level(_: &CertificateCommand) -> Level {
-        Rule::Certificates.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: CertificateCommand) -> Result<(), NodeError> {
         let CertificateCommand::Store { certificate, replaces } = command;

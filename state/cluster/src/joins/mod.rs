@@ -183,16 +183,10 @@ impl Domain for Joins {
 
     fn level(command: &JoinCommand) -> Level {
         match command {
-            JoinCommand::Create(_)
-            | JoinCommand::Revoke(_)
-            | JoinCommand::Admit { .. }
-            | JoinCommand::Finish(_) => Rule::JoinTokens.level(),
-            JoinCommand::AdmitLearner { .. }
-            | JoinCommand::StandBy(_)
-            | JoinCommand::StandDown(_) => Rule::Standbys.level(),
             JoinCommand::AdmitWithKey { .. } | JoinCommand::PinKey { .. } => {
                 Rule::PinnedKeys.level()
             }
+            _ => Level::FLOOR,
         }
     }
 

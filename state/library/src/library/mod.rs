@@ -10,7 +10,8 @@
 //! `publications` whether viewers get one yet; `replacements` a new video under an old id;
 //! `json` an asset in the API's form; `event_queue` events that consumers confirm; `time_shift`
 //! the recorded files that assets withhold; `viewers` whose URLs are revoked; `retired_ids` those
-//! of deleted assets; `restore` what viewers do not get back from an older backup.
+//! of deleted assets; `restore` what viewers do not get back from an older backup;
+//! `shown_streams` whose bans cover the assets of tasks.
 
 mod categories;
 mod draft;
@@ -27,6 +28,7 @@ mod restore;
 mod retired_ids;
 mod reviews;
 mod rows;
+mod shown_streams;
 mod statistics;
 #[cfg(test)]
 mod tests;
@@ -71,6 +73,7 @@ pub use self::{
     rows::{
         asset, assets, file, files, journal, preparing, recordings, revision, total_bytes, usage,
     },
+    shown_streams::shown_streams,
     statistics::{AssetPlays, DAYS_MAX, PlayReport, Plays, played_assets, plays},
     time_shift::{deleted_files, is_closed, withheld_files},
     viewers::{VIEWER_URL_AGE_MAX, viewer_revoked_at},
@@ -209,6 +212,7 @@ impl Growth for AssetAction {
             | Self::Fail(_)
             | Self::Delete
             | Self::Review(_)
+            | Self::ShowStreams(_)
             | Self::Publication(_) => false,
         }
     }

@@ -1,6 +1,6 @@
 //! The rows, commands and events of the library.
 
-use alloc::{boxed::Box, string::String, vec::Vec};
+use alloc::{boxed::Box, collections::BTreeSet, string::String, vec::Vec};
 
 use proto::{
     level::{Level, Rule},
@@ -63,23 +63,15 @@ impl LibraryCommand {
     /// The feature level that it needs, also within the command of another domain.
     #[must_use]
     pub fn level(&self) -> Level {
-        let changes = match self {
-            Self::Change(changes) => changes,
-            Self::EventQueue { .. } => return Rule::EventQueue.level(),
-            Self::RevokeViewer { .. } => return Rule::ViewerRevocations.level(),
-            Self::Reserve { .. } => return Rule::UploadReservations.level(),
-            _ => return Rule::Library.level(),
-        };
+        let Self::Change(changes) = self else { return Level::FLOOR };
         let needed = changes.iter().map(|change| match change.action {
-            AssetAction::Review(_) => Rule::AssetReviews.level(),
-            AssetAction::EditFile { .. } => Rule::AssetFileEdits.level(),
             AssetAction::Publication(PublicationChange::RecordFile(_)) => {
                 Rule::DeletionEndsTimeShift.level()
             }
-            AssetAction::Publication(_) => Rule::Publications.level(),
-            _ => Rule::Library.level(),
+            AssetAction::ShowStreams(_) => Rule::AssetsShowStreams.level(),
+            _ => Level::FLOOR,
         });
-        needed.max().unwrap_or_else(|| Rule::Library.level())
+        needed.max().unwrap_or(Level::FLOOR)
     }
 }
 
@@ -128,17 +120,19 @@ pub enum AssetAction {
     Fail(String),
     /// Deletes it with its files, if it exists.
     Delete,
-    /// Changes its review. It needs [`Rule::AssetReviews`].
+    /// Changes its review.
     Review(ReviewChange),
-    /// Replaces the description of a file. It needs [`Rule::AssetFileEdits`].
+    /// Replaces the description of a file.
     EditFile {
         /// The file's id.
         file: String,
         /// Its new [`NewFile::json`].
         json: String,
     },
-    /// Changes its publication. It needs [`Rule::Publications`].
+    /// Changes its publication.
     Publication(PublicationChange),
+    /// Notes that it shows these live streams too. It needs [`Rule::AssetsShowStreams`].
+    ShowStreams(BTreeSet<String>),
 }
 
 /// A field of an asset, with its value.

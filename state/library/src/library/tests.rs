@@ -3,7 +3,7 @@
 use alloc::{boxed::Box, format, string::String, vec, vec::Vec};
 use core::time::Duration;
 
-use proto::{error::ErrorCode, level::Level, time::LogTime};
+use proto::{error::ErrorCode, time::LogTime};
 use state_machine::{
     blobs::{self, Blobs, Place},
     testing::Replica,
@@ -14,7 +14,7 @@ use super::{
     AssetAction, AssetPlays, Change, DAYS_MAX, DEPTH_MAX, Details, EVENTS_MAX, Field, Judgement,
     Library, LibraryCommand, NewAsset, NewFile, PlayReport, Plays, ReviewChange, ReviewState,
     Stage, UPLOAD_IDLE_MAX, Verdict, asset, categories, events, files, journal, played_assets,
-    plays, preparing, revision, usage,
+    plays, preparing, revision, shown_streams, usage,
 };
 
 const DAY: Duration = Duration::from_hours(24);
@@ -323,11 +323,7 @@ fn an_edit_of_a_blocked_asset_is_held_and_keeps_the_block_of_a_person() {
 }
 
 #[test]
-fn a_review_needs_level_4_and_leaves_the_released_row_as_it_is() {
-    let command = |action| LibraryCommand::Change(vec![Change { asset: "a".into(), action }]);
-    assert_eq!(command(decide(None)).level(), Level::STORE);
-    assert_eq!(command(AssetAction::Touch).level(), Level::LIBRARY);
-
+fn a_review_leaves_the_released_row_as_it_is() {
     let mut held = super::Asset::default();
     held.review.hold();
     assert_eq!(
@@ -337,7 +333,7 @@ fn a_review_needs_level_4_and_leaves_the_released_row_as_it_is() {
 }
 
 #[test]
-fn the_description_of_a_file_is_edited_in_its_place_and_needs_its_level() {
+fn the_description_of_a_file_is_edited_in_its_place() {
     let mut replica = with_blobs(&["a", "b"]);
     change(&mut replica, "AS", &[create(Details::default()), add("a"), add("b")]).unwrap();
     let edit = |file: &str| AssetAction::EditFile { file: file.into(), json: "{}".into() };
@@ -348,7 +344,22 @@ fn the_description_of_a_file_is_edited_in_its_place_and_needs_its_level() {
     assert_eq!(stored, [("a", "{}"), ("b", "")]);
     assert_eq!(references(&replica, "a"), 1);
     assert_eq!(change(&mut replica, "AS", &[edit("c")]), Err(ErrorCode::FileNotFound));
+}
 
-    let command = LibraryCommand::Change(vec![Change { asset: "AS".into(), action: edit("a") }]);
-    assert_eq!(command.level(), Level::RELEASE_0_4);
+#[test]
+fn an_asset_keeps_the_streams_that_it_shows_until_it_is_deleted() {
+    let show =
+        |names: &[&str]| AssetAction::ShowStreams(names.iter().map(|&it| it.into()).collect());
+    let shown = |replica: &Replica| Vec::from_iter(shown_streams(&replica.rows, "cut"));
+    let mut replica = Replica::new(DOMAINS);
+    change(&mut replica, "cut", &[create(Details::default()), show(&["a"])]).unwrap();
+    change(&mut replica, "cut", &[show(&["b"])]).unwrap();
+
+    let crowd = AssetAction::ShowStreams((0..999).map(|number| format!("s{number}")).collect());
+    assert_eq!(change(&mut replica, "cut", &[crowd]), Err(ErrorCode::TooMany));
+    change(&mut replica, "cut", &[AssetAction::Touch]).unwrap();
+    assert_eq!(shown(&replica), ["a", "b"]);
+
+    change(&mut replica, "cut", &[AssetAction::Delete]).unwrap();
+    assert!(shown(&replica).is_empty());
 }

@@ -18,10 +18,7 @@ mod watches;
 
 use alloc::{vec, vec::Vec};
 
-use proto::{
-    error::NodeError,
-    level::{Level, Rule},
-};
+use proto::{error::NodeError, level::Level};
 use state_machine::{Domain, Growth, Tick, Transaction, application_sweep::Sweep};
 
 pub use self::{
@@ -48,8 +45,8 @@ impl Domain for Tasks {
     type Event = TaskEvent;
 
     fn level(command: &TaskCommand) -> Level {
-        let TaskCommand::Update(update) = command else { return Rule::Tasks.level() };
-        let Some(change) = &update.library else { return Rule::Tasks.level() };
+        let TaskCommand::Update(update) = command else { return Level::FLOOR };
+        let Some(change) = &update.library else { return Level::FLOOR };
         change.level()
     }
 
@@ -75,8 +72,7 @@ impl Domain for Tasks {
     }
 
     fn due(tick: &Tick<'_>) -> Vec<TaskCommand> {
-        let is_due = tick.level.has(Rule::Tasks)
-            && (records::has_expired(tick.rows, tick.now) || watches::has_retired(tick.rows));
+        let is_due = records::has_expired(tick.rows, tick.now) || watches::has_retired(tick.rows);
         if is_due { vec![TaskCommand::Expire] } else { Vec::new() }
     }
 

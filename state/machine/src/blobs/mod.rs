@@ -17,7 +17,6 @@ use core::time::Duration;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
-    level::{Level, Rule},
     store::View,
 };
 
@@ -49,12 +48,6 @@ impl Domain for Blobs {
     type Output = ();
     type Reject = NodeError;
     type Event = BlobEvent;
-
-    fn level(command: &BlobCommand) -> Level {
-        let is_recording =
-            matches!(command, BlobCommand::Create { id, .. } if id.starts_with(RECORDING_PREFIX));
-        if is_recording { Rule::StoredRecordings.level() } else { Rule::Blobs.level() }
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: BlobCommand) -> Result<(), NodeError> {
         match command {

@@ -21,7 +21,7 @@ use proto::{
     },
     id::{EgressId, NodeId, RoomName},
     lease::Lease,
-    level::{Level, Rule},
+    level::Rule,
     room,
 };
 
@@ -58,17 +58,6 @@ impl Domain for Egresses {
     type Output = Option<Box<Egress>>;
     type Reject = Reject;
     type Event = EgressEvent;
-
-    fn level(command: &EgressCommand) -> Level {
-        match &command.action {
-            EgressAction::Start(start) => start.spec.level(),
-            EgressAction::Update { spec, .. } => spec.level(),
-            EgressAction::Exported(_) => Rule::EgressExports.level(),
-            EgressAction::Automate(_) => Rule::AutoEgress.level(),
-            EgressAction::PathsChecked { .. } => Rule::PathClaims.level(),
-            _ => Level::BASE,
-        }
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: EgressCommand) -> Result<Self::Output, Reject> {
         snapshot::advance(tx);

@@ -16,7 +16,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
     lease::Lease,
-    level::{Level, Rule},
+    level::Rule,
     time::LogTime,
 };
 
@@ -37,7 +37,7 @@ use crate::{
 /// Most jobs of one kind, finished ones included.
 pub const JOBS_OF_KIND_MAX: usize = 65_536;
 /// The same without [`Rule::MoreJobs`].
-pub const JOBS_OF_KIND_LEGACY_MAX: usize = 4_096;
+pub(crate) const JOBS_OF_KIND_LEGACY_MAX: usize = 4_096;
 /// Jobs that are released or expired in one tick at most.
 const DUE_MAX: usize = 4_096;
 /// The largest spec, checkpoint or output.
@@ -80,10 +80,6 @@ impl Domain for Jobs {
     type Reject = NodeError;
     /// A job that changed.
     type Event = JobId;
-
-    fn level(_: &JobCommand) -> Level {
-        Rule::Jobs.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: JobCommand) -> Result<Self::Output, NodeError> {
         let JobCommand { job: id, action } = command;

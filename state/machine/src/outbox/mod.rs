@@ -22,14 +22,7 @@ use alloc::{boxed::Box, collections::BTreeSet, string::String, sync::Arc, vec, v
 use core::time::Duration;
 
 use proto::{
-    egress,
-    error::NodeError,
-    id::RoomName,
-    im::UserId,
-    ingress,
-    level::{Level, Rule},
-    room,
-    time::LogTime,
+    egress, error::NodeError, id::RoomName, im::UserId, ingress, level::Rule, room, time::LogTime,
 };
 
 use self::queues::{Head, Receiver};
@@ -66,20 +59,6 @@ impl Domain for Outbox {
     type Output = ();
     type Reject = NodeError;
     type Event = OutboxEvent;
-
-    fn level(command: &OutboxCommand) -> Level {
-        match command {
-            OutboxCommand::Register { .. }
-            | OutboxCommand::Append { .. }
-            | OutboxCommand::Import { .. }
-            | OutboxCommand::Acknowledge { .. }
-            | OutboxCommand::Expire(_) => Rule::WebhookOutbox.level(),
-            OutboxCommand::SetAside { .. }
-            | OutboxCommand::RemoveSetAside { .. }
-            | OutboxCommand::ResendSetAside => Rule::WebhooksSetAside.level(),
-            OutboxCommand::RegisterOfApplications { .. } => Rule::Applications.level(),
-        }
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: OutboxCommand) -> Result<(), NodeError> {
         let mut head = Head::read(tx);

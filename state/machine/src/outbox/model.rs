@@ -172,8 +172,8 @@ pub enum OutboxCommand {
 /// What the nodes that deliver act on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OutboxEvent {
-    /// A command caused webhooks. The leader delivers them from memory to those of its receivers
-    /// that are not registered: without `Rule::WebhookOutbox`, to all.
+    /// A command caused webhooks. The leader keeps them in memory for those of its receivers that
+    /// are not registered yet.
     Caused {
         at: LogTime,
         cause: Arc<Cause>,

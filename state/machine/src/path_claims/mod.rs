@@ -37,12 +37,7 @@ mod tests;
 use alloc::{string::String, vec, vec::Vec};
 use core::time::Duration;
 
-use proto::{
-    error::NodeError,
-    level::{Level, Rule},
-    store::View,
-    time::LogTime,
-};
+use proto::{error::NodeError, store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
 
 use crate::{Domain, Growth, Table, Tick, Transaction, key};
@@ -121,10 +116,6 @@ impl Domain for PathClaims {
     type Output = bool;
     type Reject = NodeError;
     type Event = ClaimEviction;
-
-    fn level(_: &PathCommand) -> Level {
-        Rule::PathClaims.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: PathCommand) -> Result<bool, NodeError> {
         match command {

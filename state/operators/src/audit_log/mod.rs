@@ -14,7 +14,6 @@ use core::{convert::Infallible, time::Duration};
 use proto::{
     error::NodeError,
     id::{ApplicationName, NodeId},
-    level::{Level, Rule},
     store::View,
     time::LogTime,
 };
@@ -224,13 +223,6 @@ impl Domain for AuditLog {
     type Output = u64;
     type Reject = NodeError;
     type Event = Infallible;
-
-    fn level(command: &AuditCommand) -> Level {
-        match command {
-            AuditCommand::Append { .. } | AuditCommand::Expire => Rule::AuditLog.level(),
-            AuditCommand::AppendOwned { .. } => Rule::FairAuditLog.level(),
-        }
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: AuditCommand) -> Result<u64, NodeError> {
         match command {

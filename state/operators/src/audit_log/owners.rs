@@ -10,7 +10,7 @@ use super::{AuditLog, AuditPosition, AuditShare};
 /// An owner of at most this many entries in a share loses none for being the largest.
 pub const ENTRIES_PER_OWNER_MIN: u32 = super::ENTRIES_PER_SHARE_MAX / 10;
 
-/// By [`AuditPosition::key`]. Entries from before `Rule::FairAuditLog` have none.
+/// By [`AuditPosition::key`]. Entries from before level 5 have none.
 const OWNERS: Table<String> = Table::of::<AuditLog>(4);
 /// By share, owner, then position.
 const BY_OWNER: Table<AuditPosition> = Table::of::<AuditLog>(5);

@@ -28,7 +28,7 @@ pub const SESSIONS_MAX: usize = 16;
 /// The longest name, which is that of an e-mail address (RFC 5321 section 4.5.3.1.3).
 pub const NAME_BYTES_MAX: usize = 254;
 
-/// By name. An operator who last signed in before [`Rule::ProviderClaims`] has none.
+/// By name. An operator who last signed in before level 5 has none.
 const PROVIDER_CLAIMS: Table<ProviderClaims> = Table::of::<Operators>(2);
 /// One row without a key, from the first removal of an operator on.
 const HAS_REMOVED: Table<bool> = Table::of::<Operators>(3);
@@ -142,20 +142,10 @@ impl Domain for Operators {
 
     fn level(command: &OperatorCommand) -> Level {
         match command {
-            OperatorCommand::Add { .. }
-            | OperatorCommand::Change(..)
-            | OperatorCommand::Remove(_)
-            | OperatorCommand::SignIn(_)
-            | OperatorCommand::SignOut(..)
-            | OperatorCommand::SignOutEverywhere(_)
-            | OperatorCommand::SetOwnPassword { .. } => Rule::Operators.level(),
-            OperatorCommand::SignInAtProvider(..) | OperatorCommand::Demote(..) => {
-                Rule::ProviderClaims.level()
-            }
-            OperatorCommand::AddFirst { .. } => Rule::SetupLink.level(),
             OperatorCommand::ChangeKeepingAdmin(..) | OperatorCommand::RemoveKeepingAdmin(_) => {
                 Rule::LastAdminStays.level()
             }
+            _ => Level::FLOOR,
         }
     }
 

@@ -4,8 +4,8 @@ use alloc::vec::Vec;
 
 use proto::{
     egress::{
-        Container, Egress, EgressEvent, EgressSpec, EndReason, Layout, PassthroughSource, Reject,
-        Selection, VideoSpec, command::Start, reject::Fault, selection::is_recordable,
+        Container, Egress, EgressEvent, EgressSpec, EndReason, Exports, Layout, PassthroughSource,
+        Reject, Selection, VideoSpec, command::Start, reject::Fault, selection::is_recordable,
     },
     id::{EgressId, RoomName, TrackSid},
     level::{Level, Rule},
@@ -88,8 +88,10 @@ pub(super) fn resolve(
     let name = &start.room;
     let room = rooms.room(name).ok_or_else(|| Reject::RoomNotFound { room: name.clone() })?;
 
+    let bind_name =
+        if level.has(Rule::HashedPathNames) { Exports::bind_name } else { Exports::bind };
     let now = Utc::from_unix_ms(at.0);
-    spec.exports.bind_name("room_name", name.as_str(), level);
+    bind_name(&mut spec.exports, "room_name", name.as_str());
     spec.exports.bind("room_id", room.sid.as_str());
     spec.exports.bind("time", &now.dashed());
     spec.exports.bind("utc", &now.digits());
@@ -101,7 +103,7 @@ pub(super) fn resolve(
             if rooms.participant(name, identity).ok_or_else(absent)?.permission.hidden {
                 return Err(Reject::SpecInvalid(Fault::Selection));
             }
-            spec.exports.bind_name("publisher_identity", identity.as_str(), level);
+            bind_name(&mut spec.exports, "publisher_identity", identity.as_str());
         }
         Some(Selection::Tracks { audio, video }) => {
             for (sid, kind) in [(video, MediaKind::Video), (audio, MediaKind::Audio)] {
@@ -114,12 +116,12 @@ pub(super) fn resolve(
                 if kind == MediaKind::Video {
                     spec.layout = Layout::Single { identity: Some(owner.identity.clone()) };
                 }
-                spec.exports.bind_name("publisher_identity", owner.identity.as_str(), level);
+                bind_name(&mut spec.exports, "publisher_identity", owner.identity.as_str());
             }
         }
         Some(Selection::Track(sid)) => {
             let (owner, track) = find_track(rooms, name, sid)?;
-            spec.exports.bind_name("publisher_identity", owner.identity.as_str(), level);
+            bind_name(&mut spec.exports, "publisher_identity", owner.identity.as_str());
             pass_through(&mut spec, owner, track);
         }
     }

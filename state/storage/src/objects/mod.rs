@@ -16,11 +16,7 @@ mod tests;
 
 use alloc::{string::String, vec, vec::Vec};
 
-use proto::{
-    error::NodeError,
-    id::NodeId,
-    level::{Level, Rule},
-};
+use proto::{error::NodeError, id::NodeId};
 use state_chat_effects::files;
 pub use state_machine::losses::{Loss, is_lost, losses};
 use state_machine::{
@@ -46,10 +42,6 @@ impl Domain for Objects {
     type Output = ();
     type Reject = NodeError;
     type Event = ObjectEvent;
-
-    fn level(_: &ObjectCommand) -> Level {
-        Rule::LostFiles.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: ObjectCommand) -> Result<(), NodeError> {
         match command {

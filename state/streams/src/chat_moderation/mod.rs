@@ -13,7 +13,6 @@ use proto::{
         Answer, ChatAction, ChatEvent, LiveChatAction, LiveChatId, Query, QueryKind, Restriction,
         id::UserId,
     },
-    level::{Level, Rule},
     store::View,
     time::LogTime,
 };
@@ -87,16 +86,6 @@ impl Domain for ChatModeration {
     type Output = ();
     type Reject = NodeError;
     type Event = ChatModerationEvent;
-
-    fn level(command: &ChatModerationCommand) -> Level {
-        match command {
-            ChatModerationCommand::SetSlowMode(_) => Rule::SlowMode.level(),
-            ChatModerationCommand::NameGuest { .. } => Rule::BannedGuestNames.level(),
-            ChatModerationCommand::Pin(_)
-            | ChatModerationCommand::Unpin(_)
-            | ChatModerationCommand::UnpinDeleted { .. } => Rule::LivePins.level(),
-        }
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: ChatModerationCommand) -> Result<(), NodeError> {
         match command {

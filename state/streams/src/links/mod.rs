@@ -17,7 +17,6 @@ use core::time::Duration;
 use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, ParticipantSid, RoomName},
-    level::{Level, Rule},
     room::{
         self, LeaveReason, Participant, RoomSettings,
         command::{ParticipantAction, RoomAction},
@@ -105,10 +104,6 @@ impl Domain for Links {
     type Output = Link;
     type Reject = NodeError;
     type Event = ();
-
-    fn level(_: &LinkCommand) -> Level {
-        Rule::CoHosting.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: LinkCommand) -> Result<Link, NodeError> {
         match command {

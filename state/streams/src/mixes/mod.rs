@@ -18,7 +18,6 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::{EgressId, IngressId, RoomName, RoomSid, StreamName},
     ingress::{self, IngressParticipant},
-    level::{Level, Rule},
     room::{RoomSettings, command::RoomAction},
     store::View,
 };
@@ -114,10 +113,6 @@ impl Domain for Mixes {
     type Output = Mix;
     type Reject = NodeError;
     type Event = ();
-
-    fn level(_: &MixCommand) -> Level {
-        Rule::Mixes.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: MixCommand) -> Result<Mix, NodeError> {
         let MixCommand { stream, egress, action } = command;

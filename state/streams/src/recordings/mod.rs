@@ -73,7 +73,7 @@ impl Domain for Recordings {
             RecordingCommand::UploadedToExpire { .. } | RecordingCommand::LeftBucket(_) => {
                 Rule::BucketRetention.level()
             }
-            _ => Rule::StoredRecordings.level(),
+            _ => Level::FLOOR,
         }
     }
 

@@ -12,7 +12,6 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,
     ingress::ViewerAccess,
-    level::{Level, Rule},
     store::View,
     time::LogTime,
 };
@@ -121,14 +120,6 @@ impl Domain for StreamBans {
     type Output = Option<Ban>;
     type Reject = NodeError;
     type Event = StreamBanEvent;
-
-    fn level(command: &StreamBanCommand) -> Level {
-        if matches!(command, StreamBanCommand::BanStream { .. }) {
-            Rule::BansCoverRecordings.level()
-        } else {
-            Rule::StreamBans.level()
-        }
-    }
 
     fn apply(
         tx: &mut Transaction<'_>,

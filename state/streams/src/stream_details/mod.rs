@@ -12,7 +12,6 @@ use alloc::{format, string::String, vec, vec::Vec};
 use proto::{
     error::{ErrorCode, NodeError},
     id::{RoomName, StreamName},
-    level::{Level, Rule},
     store::View,
     time::LogTime,
 };
@@ -101,16 +100,6 @@ impl Domain for StreamDetailsDomain {
     type Output = Vec<Reminder>;
     type Reject = NodeError;
     type Event = ();
-
-    fn level(command: &StreamDetailsCommand) -> Level {
-        match command {
-            StreamDetailsCommand::PutWithGiftUrl { .. } => Rule::Gifts.level(),
-            StreamDetailsCommand::SetPoster { .. } | StreamDetailsCommand::RemovePoster(_) => {
-                Rule::Posters.level()
-            }
-            _ => Rule::StreamDetails.level(),
-        }
-    }
 
     fn apply(
         tx: &mut Transaction<'_>,

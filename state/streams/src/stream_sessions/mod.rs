@@ -21,7 +21,6 @@ use core::time::Duration;
 use proto::{
     error::NodeError,
     id::{NodeId, StreamName},
-    level::{Level, Rule},
     time::LogTime,
 };
 use state_machine::{
@@ -65,16 +64,6 @@ impl Domain for StreamSessions {
     type Output = ();
     type Reject = NodeError;
     type Event = Vacancy;
-
-    fn level(command: &StreamSessionCommand) -> Level {
-        let is_in_app = |change: &Change| matches!(change.kind, ChangeKind::LiveInApp(..));
-        match command {
-            StreamSessionCommand::Report { changes, .. } if changes.iter().any(is_in_app) => {
-                Rule::SessionApps.level()
-            }
-            _ => Rule::StreamSessions.level(),
-        }
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: StreamSessionCommand) -> Result<(), NodeError> {
         match command {

@@ -5,7 +5,6 @@ use core::time::Duration;
 
 use proto::{
     id::{NodeId, StreamName},
-    level::{Level, Rule},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
@@ -261,11 +260,11 @@ pub enum ChangeKind {
 }
 
 impl ChangeKind {
-    /// The report that a publisher sends this, with as much as a cluster of this level keeps.
+    /// The report that a publisher sends this.
     #[must_use]
-    pub fn live(mut feed: Feed, level: Level) -> Self {
+    pub fn live(mut feed: Feed) -> Self {
         let client_name = feed.source.as_mut().and_then(|source| source.client_name.take());
-        match client_name.filter(|_| level.has(Rule::SessionApps)) {
+        match client_name {
             Some(client_name) => Self::LiveInApp(feed, client_name),
             None => Self::Live(feed),
         }

@@ -4,10 +4,7 @@ use alloc::{format, string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proptest::prelude::*;
-use proto::{
-    id::NodeId,
-    level::{Level, Rule},
-};
+use proto::id::NodeId;
 use serde_json::{Value, json};
 use state_machine::{
     outbox::{self, Outbox, ReceiverId},
@@ -124,10 +121,9 @@ fn a_session_keeps_the_application_of_its_latest_encoder() {
     let mut in_app = feed();
     let client_name = ClientName { app: "shop".into(), stream: "cam".into() };
     in_app.source.as_mut().unwrap().client_name = Some(client_name);
-    assert_eq!(ChangeKind::live(in_app.clone(), Level(5)), live(), "older nodes must read it");
 
     let mut cluster = Cluster::new();
-    cluster.report(1, ChangeKind::live(in_app, Rule::SessionApps.level()));
+    cluster.report(1, ChangeKind::live(in_app));
     let source = Some(Source { protocol: "egress".into(), ..Source::default() });
     cluster.report(1, ChangeKind::Live(Feed { source, input: Some("egress".into()), ..feed() }));
     assert_eq!([&cluster.last()["protocol"], &cluster.last()["query"]], ["egress", "a=1"]);

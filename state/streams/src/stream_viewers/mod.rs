@@ -9,12 +9,7 @@ mod tests;
 use alloc::{string::String, vec, vec::Vec};
 use core::ops::Range;
 
-use proto::{
-    error::NodeError,
-    level::{Level, Rule},
-    store::View,
-    time::LogTime,
-};
+use proto::{error::NodeError, store::View, time::LogTime};
 use serde::{Deserialize, Serialize};
 use state_machine::{Domain, Growth, Table, Tick, Transaction, application_sweep::Sweep};
 
@@ -139,10 +134,6 @@ impl Domain for StreamViewers {
     type Output = ();
     type Reject = NodeError;
     type Event = ();
-
-    fn level(_: &StreamViewerCommand) -> Level {
-        Rule::ViewerCounts.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: StreamViewerCommand) -> Result<(), NodeError> {
         match command {

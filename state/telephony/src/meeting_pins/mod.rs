@@ -12,7 +12,6 @@ use alloc::{format, string::String, vec::Vec};
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,
-    level::{Level, Rule},
     store::View,
     time::LogTime,
 };
@@ -96,10 +95,6 @@ impl Domain for MeetingPins {
     type Output = ();
     type Reject = NodeError;
     type Event = ();
-
-    fn level(_: &MeetingPinCommand) -> Level {
-        Rule::Telephone.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: MeetingPinCommand) -> Result<(), NodeError> {
         match command {

@@ -13,7 +13,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     grant::{ParticipantKind, Permission},
     id::{Identity, NodeId, ParticipantSid, RoomName},
-    level::{Level, Rule},
+    level::Rule,
     room::{
         LeaveReason, Participant, RoomCommand, RoomEvent,
         command::{ParticipantAction, RoomAction},
@@ -199,10 +199,6 @@ impl Domain for SipCalls {
     type Output = SipCall;
     type Reject = NodeError;
     type Event = ();
-
-    fn level(_: &SipCallCommand) -> Level {
-        Rule::Telephone.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: SipCallCommand) -> Result<SipCall, NodeError> {
         let call = match command {

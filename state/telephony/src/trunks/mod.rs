@@ -13,7 +13,6 @@ use alloc::{format, string::String, vec, vec::Vec};
 use proto::{
     application::claimant,
     error::{ErrorCode, NodeError},
-    level::{Level, Rule},
     store::View,
 };
 use serde::{Deserialize, Serialize};
@@ -82,10 +81,6 @@ impl Domain for SipTrunks {
     type Reject = NodeError;
     /// Some entry has changed.
     type Event = ();
-
-    fn level(_: &TrunkCommand) -> Level {
-        Rule::Telephone.level()
-    }
 
     fn apply(tx: &mut Transaction<'_>, command: TrunkCommand) -> Result<(), NodeError> {
         match command {

@@ -488,15 +488,3 @@ fn a_restore_erases_again_and_keeps_an_id_that_the_backup_does_not_know() {
     assert!(!world.has_jobs());
     state_chat::check_invariants(&world.replica.rows).unwrap();
 }
-
-#[test]
-fn a_subscription_to_the_new_events_waits_for_the_level() {
-    let level_of = |kind: Kind| {
-        let keep_for = Duration::ZERO;
-        let kinds = [kind].into();
-        let terms = Terms { name: "one".into(), url_digest: 1, kinds, keep_for, events_max: 1 };
-        Callbacks::level(&callbacks::CallbackCommand::Subscribe(terms))
-    };
-    assert_eq!(level_of(Kind::SmsReport), Level::NOTIFY);
-    assert_eq!(level_of(Kind::AccountErased), Level::RELEASE_0_4);
-}

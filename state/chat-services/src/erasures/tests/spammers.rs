@@ -158,17 +158,3 @@ fn neither_an_erasure_nor_a_removal_within_a_group_ends_that_group() {
 
     assert_eq!(world.name_of("class").as_deref(), Some(MARK));
 }
-
-#[test]
-fn an_older_cluster_gets_no_command_that_it_cannot_read() {
-    use state_machine::Domain as _;
-
-    let mut world = world_with_spam();
-    world.remove(BACKEND, "zoe", None).unwrap();
-    for level in [Level::RELEASE_0_4, Level::RELEASE_0_5] {
-        let mut round = Round::begin(&world.replica.rows, None).unwrap();
-        let first =
-            core::iter::repeat_with(|| round.step(&world.replica.rows, level)).flatten().next();
-        assert_eq!(Erasures::level(&first.unwrap()), level);
-    }
-}

@@ -1,8 +1,5 @@
 //! Calls, and codes that fall back to them.
 
-use alloc::collections::BTreeMap;
-
-use proto::level::Level;
 use state_machine::table::encode;
 
 use super::{
@@ -11,7 +8,7 @@ use super::{
 };
 use crate::sms::{
     calls::{self, CallLimits, CodeCall, Standby},
-    catalog::{Catalog, Edit, Spec, Usage},
+    catalog::Usage,
     codes::{CodeRequest, Proof},
     limits::Window,
 };
@@ -93,42 +90,6 @@ fn what_released_programs_stored_has_the_same_bytes() {
     assert_eq!(encode(&Usage::Signature), encode(&None::<Kind>));
     assert_eq!(encode(&Delivery::Delivered), encode(&None::<Cause>));
     assert_eq!(encode(&Delivery::Failed(Cause::Rejected)), encode(&Some(Cause::Rejected)));
-}
-
-#[test]
-fn nothing_of_a_call_enters_the_log_before_level_4() {
-    let record =
-        |delivery| SmsCommand::Record(vec![Report::Receipt(Receipt { delivery, ..receipt("x") })]);
-    let put = |usage| {
-        let spec = Spec { text: "Hi".into(), usage, carrier_ids: BTreeMap::new() };
-        SmsCommand::Edit {
-            catalog: Catalog::Templates,
-            id: "t".into(),
-            edit: Edit::Put { spec, is_draft: false },
-        }
-    };
-    let spoken_code = CodeRequest { message: call(Kind::Code, 1), ..request(1, 1) };
-
-    for command in [
-        SmsCommand::Send(batch(vec![message(Kind::Notice, 1), call(Kind::Notice, 2)])),
-        SmsCommand::SendWithCalls(batch(Vec::new()), Vec::new()),
-        SmsCommand::RequestCode(Box::new(spoken_code)),
-        SmsCommand::RequestCodeWithCall(Box::new(request(1, 1)), CodeCall::Now(limits(1))),
-        put(Usage::Voice { kind: Kind::Notice, language: "de".into() }),
-        record(Delivery::Answered { seconds: 9 }),
-        record(Delivery::Failed(Cause::Busy)),
-        record(Delivery::Failed(Cause::NoAnswer)),
-    ] {
-        assert_eq!(Sms::level(&command), Level::STORE, "{command:?}");
-    }
-    for command in [
-        SmsCommand::Send(batch(vec![message(Kind::Notice, 1)])),
-        SmsCommand::RequestCode(Box::new(request(1, 1))),
-        put(Usage::Sms(Kind::Notice)),
-        record(Delivery::Failed(Cause::Undeliverable)),
-    ] {
-        assert_eq!(Sms::level(&command), Level::NOTIFY, "{command:?}");
-    }
 }
 
 #[test]

@@ -5,7 +5,6 @@
 //! The work of one query is bounded, and the result has a cursor to continue from. A search needs
 //! no consistent view: rows may change between its reads.
 
-mod by_conversation;
 pub(crate) mod indexed;
 pub(crate) mod matcher;
 mod scan;
@@ -49,9 +48,6 @@ pub enum SearchMethod<'a> {
     Index(&'a dyn SearchIndex),
     /// By reading messages, with the same results.
     Scan,
-    /// By reading one conversation after the other, with the order and the cursors of earlier
-    /// releases.
-    ByConversation,
 }
 
 /// Answers a search of `viewer`, or of the back end.
@@ -86,15 +82,6 @@ fn run(
     reader.only(&search.user)?;
     check::filled(Part::Request, search.words.trim().len(), SEARCH_BYTES_MAX)?;
     let conversations = conversations(reader, search)?;
-
-    // A search goes on in the order in which it began.
-    let is_by_conversation = match &search.after {
-        Some(after) => after.at.is_none(),
-        None => matches!(method, SearchMethod::ByConversation),
-    };
-    if is_by_conversation && search.conversation.is_none() {
-        return Ok(by_conversation::fill(ResultPage::new(reader, search), &conversations));
-    }
 
     let below = start(reader, search);
     let new_page = || ResultPage::new(reader, search);

@@ -8,7 +8,7 @@ use super::{MessagePlace, ResultPage, VisibleRange, cost};
 use crate::key;
 
 /// Most messages that are read from one conversation at once.
-pub(super) const CHUNK_MAX: usize = 128;
+const CHUNK_MAX: usize = 128;
 
 /// What waits at a place.
 enum Step {
@@ -109,7 +109,7 @@ fn read(
 }
 
 /// At most `count` messages of a range, from one down.
-pub(super) fn read_down(range: &VisibleRange<'_>, from: Sequence, count: usize) -> Vec<Message> {
+fn read_down(range: &VisibleRange<'_>, from: Sequence, count: usize) -> Vec<Message> {
     let mut messages = Vec::new();
     if from >= range.bounds().0.max(Sequence(1)) {
         range.down(from, &mut |message| {

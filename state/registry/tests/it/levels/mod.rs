@@ -97,10 +97,9 @@ fn is_accepted(applied: &Applied) -> bool {
         || by::<Ingresses>(applied)
 }
 
-/// Decodes a command, which this program must admit at level 0 and encode as it was.
+/// Decodes a command, which this program must encode as it was.
 fn decode<D: Domain>(bytes: &[u8]) -> D::Command {
     let command = postcard::from_bytes(&bytes[1..]).unwrap();
-    assert_eq!(D::level(&command), Level::BASE);
     // Older encodings of egress specs are only read. The rows pin the one that is written.
     if D::TAG != Egresses::TAG {
         assert_eq!(state_machine::encode::<D>(&command).unwrap(), bytes);

@@ -113,7 +113,7 @@ fn at_older_levels_an_egress_outlives_its_room_by_a_minute() {
 fn every_egress_ends_with_its_room_and_old_logs_replay_by_their_own_rules() {
     let now = Level::MAX;
     let six = Rule::DeletionEndsRecording.level();
-    let five = Rule::DeleteClosedRoom.level();
+    let five = Level::RELEASE_0_4;
     for (level, stream, reason, ends) in [
         (now, "stoa.rec.1", LeaveReason::RoomDeleted, true),
         (now, "stoa.rec.1", LeaveReason::RoomClosed, true),
@@ -146,7 +146,7 @@ fn an_egress_that_has_joined_a_show_ends_with_its_room() {
     let mut joining = start("hall", "s");
     joining.spec.joins_show = true;
     house.start(0, "MX_1", joining).unwrap();
-    house.room_at_level(SECOND, Rule::StreamInputs.level(), RoomAction::Close);
+    house.room_at_level(SECOND, Level::RELEASE_0_5, RoomAction::Close);
     assert_eq!(house.state("MX_1"), EgressState::Ended(EndReason::RoomClosed));
 }
 
