@@ -199,8 +199,11 @@ fn end_membership(tx: &mut Tx<'_>, user: &UserId, id: &GroupId) {
 /// Takes a member out of a group that goes on with another owner, if it must have one.
 fn retire(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, user: &UserId, mut member: Member) {
     let needs_heir = member.role == Role::Owner && !open.policy.owner_may_leave;
+    let was_ownerless =
+        open.group.owner.is_none() && tx.level.has(Rule::PrivateChannelsNotInherited);
     let heir = needs_heir.then(|| next_owner(tx, open, user)).flatten();
-    let stays_ownerless = heir.as_ref().is_some_and(|heir| !channel::may_inherit(tx, open, heir));
+    let stays_ownerless =
+        was_ownerless || heir.as_ref().is_some_and(|heir| !channel::may_inherit(tx, open, heir));
     if let Some(heir) = heir.filter(|_| !stays_ownerless) {
         set_owner(tx, open, &heir);
         member.role = Role::Member;

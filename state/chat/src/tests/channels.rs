@@ -282,6 +282,11 @@ fn an_ordinary_member_does_not_inherit_private_channels_and_a_back_end_names_the
     assert_eq!(ChatRows(&world.rows).channels(&group("town")), [group("back"), group("news")]);
     assert_eq!(world.history(Some("bob"), &of_group("back")).len(), 1);
 
+    let mut smaller = world.clone();
+    smaller.account("eve", AccountAction::Delete).unwrap();
+    smaller.keep_house();
+    assert_eq!(all(&smaller), ["bob"; 3], "it does not end with an ordinary member's account");
+
     in_town(&mut world, GroupAction::Transfer { to: user("bob") });
     assert_eq!(all(&world), ["bob* eve", "bob* eve", "bob*"]);
 }
