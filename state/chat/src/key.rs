@@ -107,6 +107,7 @@ pub(crate) mod table {
     pub(crate) const IMPORTED_UP_TO: u8 = b'^';
     pub(crate) const HISTORY_START: u8 = b'[';
     pub(crate) const MEMBERS_EDIT: u8 = b'=';
+    pub(crate) const RIGHTS_VERSION: u8 = b']';
     pub(crate) const SLOW_MODE: u8 = b'(';
     pub(crate) const LAST_SENT: u8 = b')';
     pub(crate) const DISCOVERABLE: u8 = b'?';
@@ -339,6 +340,11 @@ pub(crate) fn join_request(group: &GroupId, user: &UserId) -> Row<JoinRequest> {
 /// The owner's choice whether members may edit. Without it, the group's kind says.
 pub(crate) fn members_edit(group: &GroupId) -> Row<bool> {
     Key::of(table::MEMBERS_EDIT).text(group.as_str()).row()
+}
+
+/// The version with which a group's members may last have lost a right. It outlasts the group.
+pub(crate) fn rights_version(group: &GroupId) -> Row<u64> {
+    Key::of(table::RIGHTS_VERSION).text(group.as_str()).row()
 }
 
 /// The group's own interval between a member's messages. Zero in a channel lifts its community's.

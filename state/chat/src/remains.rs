@@ -8,15 +8,15 @@ use alloc::{vec, vec::Vec};
 
 use proto::{
     id::ApplicationName,
-    im::{ConversationId, Group},
-    store::{View, space},
+    im::{ConversationId, Group, GroupId},
+    store::{Batch, Overlay, View, space},
     time::LogTime,
 };
 
 use crate::{
     expiry::ExpiryTask,
     idempotency, is_erased,
-    key::{Key, Rest, table},
+    key::{self, Key, Rest, table},
     tx,
 };
 
@@ -97,4 +97,16 @@ pub fn is_remains(rows: &dyn View, application: &ApplicationName, key: &[u8], ro
         },
         _ => rest.conversation().is_some_and(|conversation| owns(&conversation)),
     }
+}
+
+/// Removes a row that is [remains](is_remains), with the one that outlasts a group beside it.
+pub fn remove_remains(rows: &dyn View, key: Vec<u8>, batch: &mut Batch) {
+    let groups = Key::of(table::GROUP).bytes();
+    if key.starts_with(&groups)
+        && let Some(Ok(group)) = Rest::of(&key, &groups).text().map(GroupId::try_from)
+        && tx::read(&Overlay { base: rows, batch }, &key::rights_version(&group)).is_some()
+    {
+        batch.remove(key::rights_version(&group).into_bytes());
+    }
+    batch.remove(key);
 }

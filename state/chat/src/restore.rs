@@ -4,17 +4,20 @@ use alloc::{collections::BTreeSet, vec::Vec};
 
 use proto::{
     im::{
-        Account, AccountState, ConversationId, Group, GroupId, Member, Role, UserId,
+        Account, AccountState, ChatEvent, ConversationId, Group, GroupId, Member, Role, UserId,
         command::{AccountAction, GroupAction},
         group::Ban,
     },
+    level::{Level, Rule},
     store::{Batch, Overlay, View, space},
     time::LogTime,
 };
 
 use crate::{
+    group::close,
     key::{self, Key, table},
-    session, tx,
+    session,
+    tx::{self, Tx},
 };
 
 /// Whether a row is an account or its credential.
@@ -29,6 +32,7 @@ pub fn needs_row(key: &[u8]) -> bool {
     is_account_row(key)
         || matches!(key, [space::IM, table::DEVICE | table::BLOCK, ..])
         || matches!(key, [space::IM, table::GROUP | table::BAN | table::MUTE, ..])
+        || matches!(key, [space::IM, table::RIGHTS_VERSION, ..])
         // The members of groups, but not those of private conversations.
         || matches!(key, [space::IM, table::MEMBER, b'g', ..])
 }
@@ -86,13 +90,58 @@ pub fn blocks(rows: &dyn View, later: &dyn View) -> Vec<(UserId, UserId)> {
     blocks
 }
 
-/// The groups that `later` has not dismissed. The others come back as they were.
+/// The groups that are not dismissed.
 #[must_use]
-pub fn lasting_groups(later: &dyn View) -> Vec<GroupId> {
+pub fn lasting_groups(rows: &dyn View) -> Vec<GroupId> {
     let prefix = Key::of(table::GROUP).bytes();
     let groups: Vec<(GroupId, Group)> =
-        tx::rows(later, &prefix, usize::MAX, |rest| GroupId::try_from(rest.text()?).ok());
+        tx::rows(rows, &prefix, usize::MAX, |rest| GroupId::try_from(rest.text()?).ok());
     groups.into_iter().filter(|(_, group)| group.dismissed_at.is_none()).map(|(id, _)| id).collect()
+}
+
+/// The groups in which somebody may have lost a right that `later` cannot show, because it has
+/// dismissed them. `rows` are those of the older backup without any change, and `level` is theirs.
+#[must_use]
+pub fn doubtful_groups(rows: &dyn View, later: &dyn View, level: Level) -> Vec<GroupId> {
+    let is_doubtful = |id: &GroupId| {
+        let both = tx::read(rows, &key::group(id)).zip(tx::read(later, &key::group(id)));
+        let Some((_, new)) = both.filter(|(own, new)| own.created_at == new.created_at) else {
+            return true;
+        };
+        // Below the rule, a change between the backups may have left no note.
+        let version = key::rights_version(id);
+        let is_unchanged =
+            level.has(Rule::RightsVersion) && tx::read(rows, &version) == tx::read(later, &version);
+        new.dismissed_at.is_some() && !is_unchanged
+    };
+
+    let mut groups = lasting_groups(rows);
+    groups.retain(|id| !follows_community(rows, id) && is_doubtful(id));
+    groups
+}
+
+/// Takes these `users` out of a group, whatever their roles. `None` takes out all, and lets nobody
+/// join. Returns who was taken out, and the events.
+pub fn evict(
+    rows: &dyn View,
+    at: LogTime,
+    level: Level,
+    (id, users): (&GroupId, Option<Vec<UserId>>),
+    batch: &mut Batch,
+) -> (Vec<UserId>, Vec<ChatEvent>) {
+    let mut tx = Tx::new(rows, batch, at, level);
+    let evicted = match users {
+        Some(users) => close::evict(&mut tx, id, users),
+        None => close::close(&mut tx, id),
+    };
+    let (own, events) = tx.finish();
+    batch.merge(own);
+    (evicted, events)
+}
+
+/// A channel has its community's members, unless it is private.
+fn follows_community(rows: &dyn View, id: &GroupId) -> bool {
+    tx::read(rows, &key::channel(id)).is_some_and(|channel| !channel.is_private)
 }
 
 /// The actions that take from users what they have lost in a group of `later`, each with the user
@@ -106,10 +155,7 @@ pub fn group_withdrawals(
 ) -> Vec<(UserId, GroupAction)> {
     let both = tx::read(rows, &key::group(id)).zip(tx::read(later, &key::group(id)));
     let both = both.filter(|(own, new)| own.created_at == new.created_at);
-    let channel = tx::read(rows, &key::channel(id));
-    // A channel follows its community, except that a private one has members of its own.
-    let follows = channel.as_ref().is_some_and(|channel| !channel.is_private);
-    let Some((own, new)) = both.filter(|_| !follows) else { return Vec::new() };
+    let Some((own, new)) = both.filter(|_| !follows_community(rows, id)) else { return Vec::new() };
 
     let mut actions = Vec::new();
     if let (Some(owner), Some(to)) = (own.owner, new.owner)
@@ -120,7 +166,7 @@ pub fn group_withdrawals(
     }
     actions.extend(losses_of_members(rows, later, id, now));
     actions.extend(bans(rows, later, id, now));
-    if channel.is_some() {
+    if tx::read(rows, &key::channel(id)).is_some() {
         actions.retain(|(_, action)| matches!(action, GroupAction::Remove { .. }));
     }
     actions

@@ -5,16 +5,23 @@ use core::slice;
 
 use proto::{
     im::{
-        Actor, ChatAction, ChatCommand, ConversationId, UserId,
+        Actor, ChatAction, ChatCommand, ConversationId, GroupId, UserId,
         command::{AccountAction, GroupAction, RelationAction},
     },
+    level::Rule,
     store::View,
 };
 use state_chat::{ChatRows, restore};
 
 use crate::{
-    Domain as _, Transaction, application_table::ApplicationTable, chat::Chat, restore::report,
+    Domain as _, Transaction,
+    application_table::ApplicationTable,
+    chat::{Chat, follow_housekeeping},
+    restore::report,
 };
+
+/// Most users that one line names.
+const NAMED_MAX: usize = 200;
 
 pub(crate) fn repeat_for_accounts(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
     // The accounts of a deleted application rest with it, so that one resume brings all back.
@@ -42,15 +49,14 @@ pub(crate) fn repeat_for_accounts(tx: &mut Transaction<'_>, later: &dyn View) ->
     changes
 }
 
-/// Names each withdrawal that a group refuses, such as the removal of an owner without a successor.
+/// Names each withdrawal that a group refuses, such as a transfer to somebody who is no member.
 pub(crate) fn repeat_in_groups(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
     let now = tx.at;
     let mut groups = restore::lasting_groups(later);
-    // Communities come first, since their channels follow them.
-    groups.sort_by_cached_key(|group| ChatRows(&*tx).channels(group).is_empty());
+    sort_communities_first(tx, &mut groups);
 
     let mut count = 0;
-    let mut refused = Vec::new();
+    let mut lines = Vec::new();
     for group in groups {
         let actions = restore::group_withdrawals(tx, later, &group, now);
         if actions.is_empty() {
@@ -58,21 +64,86 @@ pub(crate) fn repeat_in_groups(tx: &mut Transaction<'_>, later: &dyn View) -> Ve
         }
 
         let wanted = actions.len();
-        let conversation = ConversationId::Group(group.clone());
-        for (user, action) in actions {
-            // A group that loses its last member is deleted with its messages.
-            if ChatRows(&*tx).members(&conversation, None, 2) != slice::from_ref(&user) {
-                apply(tx, None, ChatAction::Group { group: group.clone(), action });
-            }
-        }
+        apply_in_group(tx, &group, actions);
+        lines.extend(force_removals(tx, later, &group));
 
         let left = restore::group_withdrawals(tx, later, &group, now);
         count += wanted.saturating_sub(left.len());
-        refused.extend(left.iter().map(|(user, action)| {
+        lines.extend(left.iter().map(|(user, action)| {
             format!("not repeated: the {} of {user} in the group {group}", name_of(action))
         }));
     }
-    [report("removals, bans, demotions and mutes in groups are kept", count), refused].concat()
+
+    lines.extend(close_doubtful_groups(tx, later));
+    [report("removals, bans, demotions and mutes in groups are kept", count), lines].concat()
+}
+
+/// Channels follow their communities.
+fn sort_communities_first(rows: &dyn View, groups: &mut [GroupId]) {
+    groups.sort_by_cached_key(|group| ChatRows(rows).channels(group).is_empty());
+}
+
+fn apply_in_group(tx: &mut Transaction<'_>, group: &GroupId, actions: Vec<(UserId, GroupAction)>) {
+    let conversation = ConversationId::Group(group.clone());
+    for (user, action) in actions {
+        // A group that loses its last member by a command is deleted with its messages.
+        if ChatRows(&*tx).members(&conversation, None, 2) != slice::from_ref(&user) {
+            apply(tx, None, ChatAction::Group { group: group.clone(), action });
+        }
+    }
+}
+
+/// Takes out whom no command removes: the last member, and an owner without a successor.
+fn force_removals(tx: &mut Transaction<'_>, later: &dyn View, group: &GroupId) -> Option<String> {
+    let mut refused = restore::group_withdrawals(tx, later, group, tx.at);
+    refused.retain(|(_, action)| matches!(action, GroupAction::Remove { .. }));
+    let evicted = evict(tx, group, Some(refused.into_iter().map(|(user, _)| user).collect()));
+    if evicted.is_empty() {
+        return None;
+    }
+
+    // They could not be banned while they were members.
+    let bans = restore::group_withdrawals(tx, later, group, tx.at);
+    apply_in_group(tx, group, bans);
+    Some(format!("the group {group} has no owner after the removal of {}", names(&evicted)))
+}
+
+/// Empties the groups whose withdrawals have gone with their dismissal.
+fn close_doubtful_groups(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
+    // The groups of a deleted application rest with it, so that one resume brings all back.
+    let applications = ApplicationTable::read(later);
+    let mut groups = restore::doubtful_groups(tx.rows, later, tx.level);
+    groups.retain(|group| !applications.is_deleted(group.as_str()));
+    sort_communities_first(tx, &mut groups);
+
+    let mut lines = Vec::new();
+    for group in groups {
+        let evicted = evict(tx, &group, None);
+        if !evicted.is_empty() {
+            lines.push(format!(
+                "the group {group} was dismissed, and may have lost members before. It is closed, and you must add those again who belong there: {}",
+                names(&evicted)
+            ));
+        }
+    }
+    lines
+}
+
+/// [`restore::evict`], with all that follows from it in other domains.
+fn evict(tx: &mut Transaction<'_>, group: &GroupId, users: Option<Vec<UserId>>) -> Vec<UserId> {
+    let (evicted, events) = restore::evict(tx.rows, tx.at, tx.level, (group, users), tx.batch);
+    if tx.level.has(Rule::ChatFollowers) {
+        follow_housekeeping(tx, &events);
+    }
+    evicted
+}
+
+fn names(users: &[UserId]) -> String {
+    let named = Vec::from_iter(users.iter().take(NAMED_MAX).map(UserId::as_str)).join(", ");
+    match users.len().saturating_sub(NAMED_MAX) {
+        0 => named,
+        others => format!("{named} and {others} more"),
+    }
 }
 
 pub(crate) fn repeat_blocks(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {

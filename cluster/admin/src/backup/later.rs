@@ -18,8 +18,9 @@ use crate::output::{quantity, say};
 /// "Withdrawals after an older backup" in docs/reference/operating.md has the same list.
 const NOT_REPEATED: &[&str] = &[
     "all that were made after the newest backup",
-    "those within a group or an application that was deleted later",
+    "those within an application or account that was deleted later, once you resume or enable it",
     "bans and blocks of accounts that this backup lacks",
+    "transfers of rooms and streams that were deleted later",
     "transfers of rooms and streams to accounts that this backup lacks, or that are at their limit",
     "ended friendships, removed push targets, and deleted dispatch rules without a PIN",
     "mutes and bans in a live chat, and what hosts have decided for one meeting",

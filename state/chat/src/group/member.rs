@@ -52,13 +52,24 @@ pub(crate) fn emit_left(
     users: Vec<UserId>,
     by: Option<UserId>,
 ) {
-    open.head.version += 1;
-    open.head.at = tx.at;
-    tx.emit(ChatEvent::Left { group: open.id.clone(), users, by });
-    import::close(tx, open.id);
+    announce_departure(tx, open, users, by);
     if open.head.members == 0 {
         info::end(tx, open);
     }
+}
+
+/// Announces departed members, and keeps the group even if it is empty.
+pub(super) fn announce_departure(
+    tx: &mut Tx<'_>,
+    open: &mut GroupContext<'_>,
+    users: Vec<UserId>,
+    by: Option<UserId>,
+) {
+    open.head.version += 1;
+    open.head.at = tx.at;
+    open.note_rights_version(tx);
+    tx.emit(ChatEvent::Left { group: open.id.clone(), users, by });
+    import::close(tx, open.id);
 }
 
 /// Removes both indexes of a membership. A mute holds until it ends, also for who comes in again.

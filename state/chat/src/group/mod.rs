@@ -2,6 +2,7 @@
 
 mod attribute;
 pub(crate) mod channel;
+pub(crate) mod close;
 mod create;
 pub(crate) mod extra_rules;
 pub(crate) mod history_start;
@@ -159,6 +160,9 @@ impl<'a> GroupContext<'a> {
     ) {
         self.head.version += 1;
         self.head.at = tx.at;
+        if matches!(part, GroupPart::Info | GroupPart::Members | GroupPart::Bans) {
+            self.note_rights_version(tx);
+        }
         tx.emit(ChatEvent::GroupChanged {
             group: self.id.clone(),
             part,
@@ -166,6 +170,14 @@ impl<'a> GroupContext<'a> {
             user: user.cloned(),
             key: key.map(String::from),
         });
+    }
+
+    /// Notes that the present version may have taken a right from somebody. After a dismissal,
+    /// nothing else tells that to the restore of an older backup.
+    fn note_rights_version(&self, tx: &mut Tx<'_>) {
+        if tx.level.has(Rule::RightsVersion) {
+            tx.put(key::rights_version(self.id), &self.head.version);
+        }
     }
 
     /// The caller's rank: the back end outranks all, non-members have none.

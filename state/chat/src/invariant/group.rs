@@ -1,4 +1,7 @@
 //! Invariants of memberships and groups.
+//!
+//! No command leaves a group empty, or without an owner that it needs. A restore can, until a back
+//! end fills the group again.
 
 use alloc::collections::BTreeMap;
 

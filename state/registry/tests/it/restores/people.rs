@@ -5,14 +5,16 @@ use proto::{
         Actor, ChatAction, ChatCommand, ClientKey, ConversationId, GroupKind, Member, Platform,
         Role, SessionId,
         account::RefreshHash,
-        command::{AccountAction, GroupAction, Login, NewGroup, RelationAction},
+        command::{AccountAction, GroupAction, Login, NewChannel, NewGroup, RelationAction},
         group::GroupInfo,
     },
-    store::Memory,
+    level::Level,
+    store::{Batch, Memory},
     time::LogTime,
 };
 use state_chat::ChatRows;
-use state_machine::{chat::Chat, testing::Replica};
+use state_machine::{chat::Chat, restore, testing::Replica};
+use state_registry::DOMAINS;
 
 use super::{RESTORED_AT, on_account, restored, user, with_accounts};
 
@@ -43,6 +45,56 @@ fn member(rows: &Memory, name: &str) -> Option<Member> {
     ChatRows(rows).member(&ConversationId::Group("team".parse().unwrap()), &user(name))
 }
 
+/// Applies an action of the back end.
+fn act_in(replica: &mut Replica, group: &str, action: GroupAction) {
+    let action = ChatAction::Group { group: group.parse().unwrap(), action };
+    replica.apply::<Chat>(&ChatCommand { actor: Actor::Backend { user: None }, action }).unwrap();
+}
+
+/// The community `team` with the open channel `news` and the private one `vault`.
+fn with_channels() -> Replica {
+    let mut replica = with_team(GroupKind::Community, &["bob", "eve"]);
+    for (name, invited) in [("news", &[][..]), ("vault", &["bob", "eve"][..])] {
+        let new = NewChannel {
+            key: ClientKey::default(),
+            community: "team".parse().unwrap(),
+            info: GroupInfo::default(),
+            is_private: !invited.is_empty(),
+            members: invited.iter().copied().map(user).collect(),
+        };
+        act_in(&mut replica, name, GroupAction::CreateChannel(Box::new(new)));
+    }
+    replica
+}
+
+fn removal(name: &str) -> GroupAction {
+    GroupAction::Remove { users: [user(name)].into(), ban_until: None }
+}
+
+/// Dismisses a group, and lets housekeeping forget its members.
+fn dismiss(replica: &mut Replica, group: &str) {
+    act_in(replica, group, GroupAction::Dismiss);
+    replica.tick(&[1]);
+}
+
+fn members(rows: &Memory, group: &str) -> Vec<String> {
+    let users = ChatRows(rows).members(&ConversationId::Group(group.parse().unwrap()), None, 100);
+    users.iter().map(ToString::to_string).collect()
+}
+
+/// A replica that goes on from restored rows.
+fn replica_of(rows: Memory) -> Replica {
+    Replica { rows, at: RESTORED_AT, ..with_accounts(&[]) }
+}
+
+/// Whether a user gets into `team` by asking.
+fn joins(replica: &mut Replica, name: &str) -> bool {
+    let action = GroupAction::Join { message: String::new() };
+    let action = ChatAction::Group { group: "team".parse().unwrap(), action };
+    let actor = Actor::User { user: user(name), session: None, epoch: None };
+    replica.apply::<Chat>(&ChatCommand { actor, action }).is_ok()
+}
+
 #[test]
 fn removals_bans_demotions_and_mutes_in_a_group_stay() {
     let names = ["banned", "deleted", "demoted", "heir", "muted", "removed"];
@@ -71,41 +123,129 @@ fn removals_bans_demotions_and_mutes_in_a_group_stay() {
     assert_eq!(member(&rows, "muted").unwrap().muted_until, FAR_OFF);
     assert!(!said.concat().contains("not repeated"), "{said:?}");
 
-    let mut after = with_accounts(&[]);
-    after.rows = rows;
-    after.at = RESTORED_AT;
-    let joins = |name| {
-        let action = GroupAction::Join { message: String::new() };
-        let action = ChatAction::Group { group: "team".parse().unwrap(), action };
-        let actor = Actor::Backend { user: Some(user(name)) };
-        after.apply::<Chat>(&ChatCommand { actor, action }).is_ok()
-    };
-    assert_eq!(["banned", "outsider", "removed"].map(joins), [false, false, true]);
+    let mut after = replica_of(rows);
+    let has_joined = ["banned", "outsider", "removed"].map(|name| joins(&mut after, name));
+    assert_eq!(has_joined, [false, false, true]);
 }
 
 #[test]
-fn a_dismissed_group_comes_back_with_its_members() {
-    let (rows, _) = restored(with_team(GroupKind::Public, &["bob"]), |replica| {
-        act(replica, None, GroupAction::Dismiss);
+fn a_dismissed_group_in_which_nobody_has_lost_a_right_comes_back_with_its_members() {
+    let mut replica = with_team(GroupKind::Public, &["bob", "eve"]);
+    act(&mut replica, None, removal("eve"));
+    let (rows, said) = restored(replica, |replica| {
+        act(replica, None, GroupAction::Invite { users: [user("outsider")].into() });
+        dismiss(replica, "team");
+    });
+
+    assert_eq!(members(&rows, "team"), ["ada", "bob"]);
+    assert!(said.is_empty(), "{said:?}");
+}
+
+#[test]
+fn a_group_that_was_dismissed_after_a_withdrawal_comes_back_closed_and_can_be_filled_again() {
+    for withdrawal in [
+        removal("eve"),
+        GroupAction::Ban { user: user("outsider"), until: None },
+        GroupAction::Mute { user: user("eve"), until: FAR_OFF },
+        GroupAction::Transfer { to: user("bob") },
+    ] {
+        let (rows, said) = restored(with_team(GroupKind::Meeting, &["bob", "eve"]), |replica| {
+            act(replica, None, withdrawal);
+            dismiss(replica, "team");
+        });
+        assert!(members(&rows, "team").is_empty());
+        assert!(said.iter().any(|line| line.ends_with("belong there: ada, bob, eve")), "{said:?}");
+
+        let mut after = replica_of(rows);
+        assert!(!joins(&mut after, "eve") && !joins(&mut after, "outsider"));
+        act(&mut after, None, GroupAction::Invite { users: [user("bob")].into() });
+        act(&mut after, None, GroupAction::Transfer { to: user("bob") });
+        assert_eq!(state_chat::check_invariants(&after.rows), Ok(()));
+    }
+}
+
+#[test]
+fn a_group_that_its_last_member_has_left_comes_back_closed() {
+    let (rows, _) = restored(with_team(GroupKind::Private, &["bob"]), |replica| {
+        act(replica, None, removal("bob"));
+        act(replica, Some("ada"), GroupAction::Leave);
         replica.tick(&[1]);
     });
 
-    assert!(member(&rows, "ada").is_some() && member(&rows, "bob").is_some());
+    assert!(members(&rows, "team").is_empty());
 }
 
 #[test]
-fn the_last_member_stays_and_is_named_since_an_empty_group_would_be_deleted() {
+fn a_dismissed_group_of_a_backup_that_notes_no_withdrawals_comes_back_closed() {
+    let mut replica = with_team(GroupKind::Public, &["bob", "eve"]);
+    let older = replica.rows.clone();
+    for action in [removal("eve"), GroupAction::Dismiss] {
+        let action = ChatAction::Group { group: "team".parse().unwrap(), action };
+        let command = ChatCommand { actor: Actor::Backend { user: None }, action };
+        replica.apply_at::<Chat>(Level::FLOOR, &command).unwrap();
+    }
+
+    let mut batch = Batch::new();
+    restore::repeat(DOMAINS, &older, &replica.rows, RESTORED_AT, Level::FLOOR, 7, &mut batch)
+        .unwrap();
+    let mut rows = older;
+    rows.write(batch);
+    assert!(members(&rows, "team").is_empty());
+}
+
+#[test]
+fn a_removal_from_a_community_or_a_private_channel_outlasts_its_dismissal() {
+    let everybody = ["ada", "bob", "eve"];
+    let (rows, _) = restored(with_channels(), |replica| {
+        act_in(replica, "vault", removal("eve"));
+        dismiss(replica, "vault");
+        dismiss(replica, "news");
+    });
+    assert_eq!(members(&rows, "vault"), ["ada"], "the community's owner is in all channels");
+    assert_eq!(["team", "news"].map(|group| members(&rows, group)), [everybody; 2]);
+    assert_eq!(state_chat::check_invariants(&rows), Ok(()));
+
+    let (rows, _) = restored(with_channels(), |replica| {
+        act(replica, None, removal("eve"));
+        dismiss(replica, "team");
+    });
+    assert!(["team", "news", "vault"].iter().all(|group| members(&rows, group).is_empty()));
+
+    let mut after = replica_of(rows);
+    act(&mut after, None, GroupAction::Invite { users: [user("bob")].into() });
+    act(&mut after, None, GroupAction::Transfer { to: user("bob") });
+    assert_eq!(["news", "vault"].map(|group| members(&after.rows, group)), [["bob"]; 2]);
+    assert_eq!(state_chat::check_invariants(&after.rows), Ok(()));
+}
+
+#[test]
+fn the_last_member_is_removed_too_and_the_group_stays() {
     let (rows, said) = restored(with_team(GroupKind::Private, &["bob"]), |replica| {
         act(replica, None, GroupAction::Invite { users: [user("outsider")].into() });
         act(replica, Some("ada"), GroupAction::Leave);
         act(replica, Some("bob"), GroupAction::Leave);
     });
 
-    assert!(member(&rows, "ada").is_none() && member(&rows, "bob").is_some());
-    assert!(
-        said.contains(&"not repeated: the removal of bob in the group team".into()),
-        "{said:?}"
-    );
+    assert!(members(&rows, "team").is_empty());
+    assert!(said.contains(&"the group team has no owner after the removal of bob".into()));
+    let invitation = GroupAction::Invite { users: [user("outsider")].into() };
+    act(&mut replica_of(rows), None, invitation);
+}
+
+#[test]
+fn a_banned_owner_stays_out_although_the_successor_is_no_member_yet() {
+    let (rows, _) = restored(with_team(GroupKind::Meeting, &["bob", "eve"]), |replica| {
+        act(replica, None, GroupAction::Invite { users: [user("outsider")].into() });
+        act(replica, None, GroupAction::Transfer { to: user("outsider") });
+        act(replica, None, GroupAction::Ban { user: user("ada"), until: None });
+    });
+
+    let mut after = replica_of(rows);
+    assert!(!joins(&mut after, "ada"));
+    on_account(&mut after, "eve", AccountAction::Delete);
+    after.tick(&[1]);
+    assert_eq!(members(&after.rows, "team"), ["bob"]);
+    assert!(joins(&mut after, "outsider"), "the group goes on without an owner");
 }
 
 #[test]
