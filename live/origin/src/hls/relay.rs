@@ -252,8 +252,9 @@ impl Hls {
                 let kept_for = request.kept_for(answer.as_ref());
                 (answer, kept_for)
             };
-            // What was fetched after a broadcast's end is not for the viewers of the next.
-            let key = format!("{}{target}", self.shared.registry.is_running(request.stream));
+            // What was fetched during or after a broadcast is not for the viewers of the next.
+            let change = self.shared.registry.last_remote_change(request.stream);
+            let key = format!("{change}{target}");
             if let Some(answer) = cache.get_or_fetch(&key, fetching).await {
                 return Ok(Some(answer));
             }

@@ -12,7 +12,7 @@ use super::{hot_segments::HotSegments, relay::RelayedFile};
 const ENTRIES_MAX: usize = 1_024;
 
 pub(super) struct RelayCache {
-    /// By path and query, and by whether the broadcast ran.
+    /// By path and query, and by the stream's last beginning, move or end.
     entries: Mutex<BTreeMap<String, Arc<OnceCell<Fetched>>>>,
     bytes_max: usize,
     /// The node that answered last, and since when it does not.

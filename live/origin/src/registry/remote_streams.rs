@@ -42,6 +42,9 @@ pub(super) struct RemoteStreams {
     streams: BTreeMap<StreamName, NodeId>,
     /// Streams that are announced no more: by which node last, and until when.
     former: HashMap<StreamName, (NodeId, Instant)>,
+    /// By stream of those two: the value of `last_change` when it last began, moved or ended.
+    changes: HashMap<StreamName, u64>,
+    last_change: u64,
     fetches: Option<mpsc::Sender<RemotePull>>,
     copies: Arc<AtomicUsize>,
     copies_max: usize,
@@ -58,6 +61,8 @@ impl RemoteStreams {
         Self {
             streams: BTreeMap::new(),
             former: HashMap::new(),
+            changes: HashMap::new(),
+            last_change: 0,
             fetches: None,
             copies: Arc::default(),
             copies_max,
@@ -97,10 +102,17 @@ impl StreamRegistry {
     pub fn set_remote_streams(&self, streams: BTreeMap<StreamName, NodeId>) {
         let now = self.shared.clock.now();
         let mut remote = self.shared.remote.write();
-        let RemoteStreams { streams: current, former, .. } = &mut *remote;
+        let RemoteStreams { streams: current, former, changes, last_change, .. } = &mut *remote;
         let before = std::mem::replace(current, streams);
         for name in current.keys().filter(|name| !before.contains_key(*name)) {
             self.shared.failovers.on_published(name);
+        }
+
+        *last_change += 1;
+        for name in current.keys().chain(before.keys()) {
+            if current.get(name) != before.get(name) {
+                changes.insert(name.clone(), *last_change);
+            }
         }
 
         former.retain(|_, (_, until)| now.since(*until) < FORMER_FOR);
@@ -110,6 +122,7 @@ impl StreamRegistry {
                 former.insert(name, (node, now));
             }
         }
+        changes.retain(|name, _| current.contains_key(name) || former.contains_key(name));
         self.shared.playable_changes.send_replace(());
     }
 
@@ -135,6 +148,11 @@ impl StreamRegistry {
     pub(crate) fn is_running(&self, name: &str) -> bool {
         let is_here = self.shared.streams.read().get(name).is_some_and(|it| it.is_published());
         is_here || self.shared.remote.read().streams.contains_key(name)
+    }
+
+    /// A number that grows whenever another node's stream begins, moves or ends.
+    pub(crate) fn last_remote_change(&self, name: &str) -> u64 {
+        self.shared.remote.read().changes.get(name).copied().unwrap_or(0)
     }
 
     /// How long ago another node has stopped announcing a stream, if that is remembered.

@@ -169,6 +169,31 @@ async fn a_playlist_goes_on_after_a_reconnect_and_begins_again_after_a_stay_at_a
     }
 }
 
+#[tokio::test]
+async fn an_ended_stream_whose_segments_are_all_withdrawn_is_gone() {
+    let units = parts::stream(5).await;
+    let registry = parts::hub();
+    let hls = Hls::new(registry.clone(), hls::Config::default());
+    let address = serve(registry.clone(), hls.clone()).await;
+    let publisher = registry.publish_as(&"show".into()).unwrap();
+    hls.begin_rendition(&"show".into()).unwrap();
+    for unit in units {
+        publisher.push(unit);
+        tokio::task::yield_now().await;
+    }
+    publisher.end();
+    parts::until("the end is told", || async {
+        get(address, "/live/show/index.m3u8").await.2.contains("#EXT-X-ENDLIST")
+    })
+    .await;
+
+    hls.withdraw("show", u64::MAX);
+    for path in ["/live/show.m3u8", "/live/show/all.m3u8", "/live/show/index.m3u8"] {
+        let (status, _, problem) = get(address, path).await;
+        assert_eq!(status, 410, "{path}: {problem}");
+    }
+}
+
 /// A node whose viewers need a signature.
 struct SignedNode {
     registry: StreamRegistry,
@@ -282,4 +307,33 @@ async fn a_broadcast_that_follows_at_once_has_nothing_of_the_last() {
     assert_ne!(node.segment(&link).await, segment);
     assert!(node.get(&segment, &link).await.is_none());
     assert!(rendition.is_outdated());
+}
+
+#[tokio::test]
+async fn a_relay_keeps_what_it_has_cached_of_a_broadcast_from_the_links_of_the_next() {
+    let origin = SignedNode::new();
+    let relay = SignedNode::new();
+    relay.hls.set_remote_origins(Arc::new(OtherNode(origin.hls.clone())));
+    let announce = || relay.registry.set_remote_streams([("show".into(), NodeId(2))].into());
+    let units = parts::stream(5).await;
+    let publisher = origin.publish(&units).await;
+    announce();
+
+    // The segment is cached both during the broadcast and after its end.
+    let early = origin.link(1, None);
+    let segment = relay.segment(&early).await;
+    assert!(relay.get(&segment, &early).await.is_some());
+    publisher.end();
+    relay.registry.set_remote_streams(BTreeMap::new());
+    assert!(relay.get(&segment, &early).await.is_some());
+
+    let publisher = origin.publish(&units).await;
+    announce();
+    let late = origin.link(2, None);
+    assert!(relay.get(&segment, &late).await.is_none());
+    assert_ne!(relay.segment(&late).await, segment);
+
+    publisher.end();
+    relay.registry.set_remote_streams(BTreeMap::new());
+    assert!(relay.get(&segment, &late).await.is_none());
 }
