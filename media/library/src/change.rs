@@ -1,5 +1,7 @@
 //! Changes of the library, and the commands that they become.
 
+use std::collections::BTreeSet;
+
 use media_api::{MediaContext, Permit, Scope};
 use media_model::{
     Fault, FaultKind, FieldError,
@@ -12,6 +14,7 @@ use media_model::{
 };
 use proto::{
     error::{ErrorCode, NodeError},
+    level::Rule,
     time::LogTime,
 };
 use schemars::JsonSchema;
@@ -77,6 +80,9 @@ pub enum Change {
     /// An asset that this list creates is made `from` another. It is held if that one is held or
     /// blocked, and takes over a person's block.
     InheritReview { asset: String, from: String },
+    /// Notes that a task has made it of these live streams, whose bans then cover it. Without
+    /// `Rule::AssetsShowStreams` it does nothing.
+    ShowStreams { asset: String, streams: BTreeSet<String> },
     /// Records the decision of a person, who has sent it with an API `key`.
     Decide { asset: String, verdict: Verdict, note: String, key: String },
     /// Withdraws it.
@@ -173,6 +179,10 @@ impl Change {
             Self::InheritReview { asset, from } => {
                 (asset, AssetAction::Review(ReviewChange::Inherit(from)))
             }
+            Self::ShowStreams { .. } if !context.log.level().has(Rule::AssetsShowStreams) => {
+                return Ok(());
+            }
+            Self::ShowStreams { asset, streams } => (asset, AssetAction::ShowStreams(streams)),
             Self::Decide { asset, verdict, note, key } => (asset, decide(verdict, note, key)?),
             Self::Publication { asset, change } => (asset, AssetAction::Publication(change)),
             Self::Watermark { asset, watermarks } => (asset, watermark(context, &watermarks)?),

@@ -11,6 +11,7 @@ import { Cluster } from "../../harness/cluster.mjs";
 import { EAGER, LOCAL_URLS, LibraryClient, ffmpeg, ffprobe, film, libraryToken, run, scratch } from "../../harness/library.mjs";
 import { OPEN_STREAMS, StoaNode } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
+import { token } from "../../harness/token.mjs";
 import { until } from "../../harness/wait.mjs";
 import { PLANTED, assertPlanted, faultyFilm } from "./faults.mjs";
 
@@ -106,6 +107,17 @@ scenario("a pushed stream is inspected and recorded until the task is ended, and
   const { video, audio, duration } = await ffprobe(client().url((await client().play(asset.id)).mp4));
   assert.deepEqual([video.width, audio.codec_name], [160, "aac"]);
   assert.ok(Math.abs(duration - done.files[0].duration) < 0.5, `${duration}`);
+
+  // A ban of the stream covers the task's recording, and what other tasks have made of that.
+  const edit = { kind: "edit", parameters: { clips: [{ end: 1 }] } };
+  const cut = await client().prepared((await client().task({ input: { asset: asset.id }, steps: [edit] })).steps[0].files[0].asset);
+  const urls = await Promise.all([asset, cut].map(async ({ id }) => client().url((await client().play(id)).mp4)));
+  const statuses = () => Promise.all(urls.map(async (url) => (await fetch(url, { method: "HEAD" })).status));
+  const moderator = new LibraryClient(shared.node, await token({ roomRecord: true }, { identity: "moderator" }));
+  await moderator.ask("PUT", `/v1/streams/${room}/ban`, {});
+  assert.deepEqual(await statuses(), [403, 403], "a ban");
+  await moderator.ask("DELETE", `/v1/streams/${room}/ban`);
+  assert.deepEqual(await statuses(), [200, 200], "a lifted ban");
 });
 
 extended("a recording is exported as HLS under the usual names, a playlist for each file", shared, async ({ later }) => {

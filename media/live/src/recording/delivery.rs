@@ -167,6 +167,8 @@ impl<'a> Delivery<'a> {
             Change::AddFile { asset: asset.clone(), file, blob },
         ];
         if task.url.is_none() {
+            let streams = [task.stream.clone()].into();
+            changes.push(Change::ShowStreams { asset: asset.clone(), streams });
             changes.extend(self.reactions().await?);
             changes.extend(withholding::of_stream(&self.node.context, &task.stream, asset).await?);
         }

@@ -234,6 +234,10 @@ impl<'a> Snapshotter<'a> {
                 Change::AddFile { asset: asset.clone(), file: original, blob: blob.clone() },
                 Change::Uploaded { asset: asset.clone() },
             ]);
+            if task.url.is_none() {
+                let streams = [task.stream.clone()].into();
+                changes.push(Change::ShowStreams { asset: asset.clone(), streams });
+            }
         }
         changes.push(Change::AddFile { asset, file, blob });
         Ok(library.commit(changes).await?)

@@ -1,5 +1,5 @@
 //! The assets that a step reads, whose fate the assets that it makes share: these are held, blocked
-//! or unpublished if their sources are.
+//! or unpublished if their sources are, and the bans of their sources' streams cover them.
 
 use std::collections::BTreeSet;
 
@@ -25,6 +25,8 @@ pub(super) struct Ancestry {
     withheld: BTreeSet<String>,
     /// Those that were unpublished at the last look that found them.
     drafts: BTreeSet<String>,
+    /// The live streams that they have shown at any look.
+    streams: BTreeSet<String>,
 }
 
 impl Ancestry {
@@ -70,7 +72,7 @@ impl Ancestry {
         }
         self.look(attempt, task).await?;
 
-        let mut reviews = Vec::new();
+        let mut inherited = Vec::new();
         for change in &mut *changes {
             let Change::Create { id, asset, .. } = change else { continue };
             if !self.drafts.is_empty() {
@@ -78,9 +80,13 @@ impl Ancestry {
             }
             let inherit =
                 |from: &String| Change::InheritReview { asset: id.clone(), from: from.clone() };
-            reviews.extend(self.withheld.iter().map(inherit));
+            inherited.extend(self.withheld.iter().map(inherit));
+            if !self.streams.is_empty() {
+                inherited
+                    .push(Change::ShowStreams { asset: id.clone(), streams: self.streams.clone() });
+            }
         }
-        changes.extend(reviews);
+        changes.extend(inherited);
 
         Ok(self.drafts.first().map(|source| {
             format!("the new assets are drafts, because {source} is not published; publish each")
@@ -94,6 +100,7 @@ impl Ancestry {
             if source.is_withheld() {
                 self.withheld.insert(id.clone());
             }
+            self.streams.extend(attempt.tasks.parts.library.streams_shown_by(&source).await?);
 
             // A replacement's video is published no sooner than the asset that gets it.
             let mut is_draft = protection::is_draft(&source, &task.id, &task.spec);

@@ -1,7 +1,7 @@
 //! A list of changes. It is carried out in memory first, and written only if all of it is valid.
 
 use alloc::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     format,
     string::{String, ToString as _},
     vec,
@@ -21,7 +21,7 @@ use super::{
     ASSETS_MAX, Asset, AssetAction, CHANGES_MAX, Change, FILES_MAX, Field, File, Library,
     LibraryEvent, NewAsset, NewFile, Publication, PublicationChange, PublishWhen, RecordedStart,
     ReviewChange, Stage, categories, lost_files, record_event, replacements, retired_ids, rows,
-    time_shift,
+    shown_streams, time_shift,
 };
 
 /// The assets that a command names, as they would be after it.
@@ -35,6 +35,8 @@ struct Draft {
     files: BTreeMap<String, Option<File>>,
     /// The recorded files that the command notes.
     noted: Vec<RecordedStart>,
+    /// All streams that it shows, if the command names any.
+    shown: BTreeSet<String>,
     is_touched: bool,
 }
 
@@ -52,6 +54,7 @@ impl Drafts {
                     stored,
                     files: BTreeMap::new(),
                     noted: Vec::new(),
+                    shown: BTreeSet::new(),
                     is_touched: false,
                 }
             });
@@ -140,6 +143,7 @@ impl Draft {
             AssetAction::Review(change) => review(tx, asset, change, self.stored.is_none()),
             AssetAction::Publication(PublicationChange::RecordFile(file)) => self.noted.push(file),
             AssetAction::Publication(change) => publish(tx, asset, change, self.stored.is_none())?,
+            AssetAction::ShowStreams(new) => shown_streams::add(tx, &id, &mut self.shown, new)?,
             AssetAction::Create(_)
             | AssetAction::RequireVersion(_)
             | AssetAction::RequireStage(_)
@@ -259,7 +263,7 @@ impl Draft {
     }
 
     fn write(self, tx: &mut Transaction<'_>) {
-        let Self { stored, asset, files, noted, is_touched } = self;
+        let Self { stored, asset, files, noted, shown, is_touched } = self;
         let Some(mut asset) = asset else {
             if let Some(stored) = &stored {
                 time_shift::close_files(tx, stored);
@@ -268,6 +272,7 @@ impl Draft {
             return;
         };
         time_shift::note_files(tx, &asset.id, noted);
+        shown_streams::save(tx, &asset.id, &shown);
         let has_other_files = write_files(tx, files);
         if tx.level.has(Rule::LostFiles) {
             lost_files::reflect(tx, &mut asset);
@@ -402,6 +407,7 @@ pub(super) fn delete(tx: &mut Transaction<'_>, asset: &Asset, event: &str) {
     time_shift::follow_deletion(tx, asset, &files);
     files.iter().for_each(|file| delete_file(tx, file));
     rows::remove(tx, asset);
+    shown_streams::forget(tx, &asset.id);
     retired_ids::retire(tx, &asset.id);
     reservations::release(tx, UploadKey { owner: &asset.spec.library, id: &asset.id });
     rows::note_change(tx, asset);
