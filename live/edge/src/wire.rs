@@ -69,8 +69,7 @@ pub enum LinkMessage {
     Lifted(Banned),
     /// Disconnects some viewers of a stream, or all.
     Disconnected(StreamName, Option<ViewerId>),
-    /// Asks about viewers, with a number for the answer. Edges of 0.3.0 cannot read it, so it goes
-    /// only to one that has sent a [`ViewerReport`].
+    /// Asks about viewers, with a number for the answer.
     Inquiry(u64, ViewerInquiry),
 }
 
@@ -87,20 +86,17 @@ pub struct Terms {
     pub(crate) reviews_viewers: bool,
     /// The digests of the keys with which further edges are admitted.
     pub(crate) key_digests: Vec<String>,
-    #[serde(deserialize_with = "appended")]
     pub(crate) applications: Vec<ApplicationRule>,
-    #[serde(deserialize_with = "appended")]
     pub(crate) links: Links,
     /// By owned stream: the key with which its short link signs.
-    #[serde(deserialize_with = "appended")]
     pub(crate) short_link_keys: BTreeMap<String, String>,
 }
 
-/// The keys of links, which edges of 0.4.0 do not know. For those, the makers' keys also follow the
-/// shared ones in [`Terms::play`].
+/// The keys of links.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Links {
-    /// How many keys were added for older edges.
+    /// How many keys at the end of [`Terms::play`] repeat the makers' keys. Upstreams of 0.5.0 add
+    /// those, and an edge must not take them for shared keys.
     added_keys: usize,
     keys: LinkKeys,
 }
@@ -108,17 +104,7 @@ pub(crate) struct Links {
 impl Links {
     /// Takes them out of a server's rules.
     pub(crate) fn take_from(play: &mut AccessRules) -> Self {
-        let keys = Arc::unwrap_or_clone(std::mem::take(&mut play.links));
-        let shared = play.keys.len();
-
-        play.keys.extend(keys.of_cluster.iter().map(|(_, key)| key.clone()));
-        let for_all = play.keys.clone();
-        for owner in keys.of_applications.values().filter(|owner| owner.refusal.is_none()) {
-            let suffixed = for_all.iter().filter(|_| !owner.suffix.is_empty());
-            play.keys.extend(suffixed.map(|key| format!("{key}{}", owner.suffix)));
-            play.keys.extend(owner.makers.iter().map(|(_, key)| format!("{key}{}", owner.suffix)));
-        }
-        Self { added_keys: play.keys.len() - shared, keys }
+        Self { added_keys: 0, keys: Arc::unwrap_or_clone(std::mem::take(&mut play.links)) }
     }
 
     /// Puts them back into the rules that an edge has received.
@@ -148,7 +134,7 @@ pub struct Report {
     pub audiences: Vec<AudienceSample>,
 }
 
-/// What follows a [`Report`] in its message, unless the edge is of 0.3.0.
+/// What follows a [`Report`] in its message.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ViewerReport {
     /// Viewers who have left the edge, or one behind it.
@@ -162,7 +148,7 @@ pub struct ViewerReport {
 pub struct InquiryAnswer {
     /// In the order of their ids.
     pub viewers: Vec<ListedViewer>,
-    /// `false`: an edge is too old, or has not answered in time.
+    /// `false`: an edge has not answered in time.
     pub is_complete: bool,
 }
 
@@ -204,6 +190,7 @@ pub struct Question {
     query: String,
     referer: Option<String>,
     address: Option<IpAddr>,
+    /// Without one, the message ends before this field.
     #[serde(deserialize_with = "appended", skip_serializing_if = "Option::is_none")]
     app: Option<String>,
 }
@@ -245,13 +232,11 @@ impl fmt::Display for EdgeId {
 
 /// The two parts of an edge's message; `None`: it is malformed.
 #[must_use]
-pub fn read_report(message: &[u8]) -> Option<(Report, Option<ViewerReport>)> {
-    let (report, rest) = postcard::take_from_bytes(message).ok()?;
-    let viewers = if rest.is_empty() { None } else { Some(postcard::from_bytes(rest).ok()?) };
-    Some((report, viewers))
+pub fn read_report(message: &[u8]) -> Option<(Report, ViewerReport)> {
+    postcard::from_bytes(message).ok()
 }
 
-/// Reads a field before which the message of 0.4.0 ends.
+/// Reads a field before which a message may end.
 fn appended<'de, D, T>(deserializer: D) -> Result<T, D::Error>
 where
     D: Deserializer<'de>,
@@ -289,7 +274,7 @@ mod tests {
         let bytes = b"\x01\x01\x07\x01\x01\x01k\0\0\0\x01\x03::1\x01\x01\x01s";
         let without = LinkMessage::Terms(terms.clone().into());
         assert_eq!(encode(&without), [&bytes[..], b"\0\0\0\0\0"].concat());
-        assert!(postcard::from_bytes(bytes) == Ok(without));
+        assert!(postcard::from_bytes(&encode(&without)) == Ok(without));
 
         let applications = vec![ApplicationRule { name: "a".into(), stream: "b".into() }];
         let with = LinkMessage::Terms(Terms { applications, ..terms }.into());
@@ -318,19 +303,20 @@ mod tests {
     }
 
     #[test]
-    fn the_link_of_a_maker_plays_at_a_new_edge_and_at_one_that_knows_only_shared_keys() {
+    fn an_edge_gets_the_keys_of_makers_and_takes_none_for_a_shared_key() {
         let maker = proto::link_keys::LinkMaker::Key("backend".into());
         let links =
             LinkKeys { of_cluster: vec![(maker.clone(), "m".into())], ..Default::default() };
         let at_node =
             AccessRules { keys: vec!["k".into()], links: links.into(), ..Default::default() };
-        let query = at_node.sign("show", 9, Some(&maker)).unwrap();
 
-        let mut sent = at_node.clone();
-        let links = Links::take_from(&mut sent);
-        assert!(sent.origin_of("show", &query).is_some());
-        links.put_into(&mut sent);
-        assert_eq!(sent, at_node);
+        for added in [vec![], vec!["m".to_owned()]] {
+            let mut sent = at_node.clone();
+            let links = Links { added_keys: added.len(), ..Links::take_from(&mut sent) };
+            sent.keys.extend(added);
+            links.put_into(&mut sent);
+            assert_eq!(sent, at_node);
+        }
     }
 
     #[test]
@@ -353,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bytes_about_viewers_stay_and_edges_that_lack_them_are_understood() {
+    fn the_bytes_about_viewers_stay_as_running_edges_know_them() {
         let viewer = ListedViewer {
             id: 1,
             protocol: "p".into(),
@@ -368,9 +354,7 @@ mod tests {
         let viewers = ViewerReport { departures: vec![departure], answer };
 
         let bytes = b"\0\0\x01\x01s\x01\x01p\0\x01\x01v\x02\x01\x01e\x03\x01\x01\x04\0\x01";
-        assert_eq!(read_report(bytes), Some((Report::default(), Some(viewers))));
-        assert_eq!(read_report(b"\0\0"), Some((Report::default(), None)));
-        assert_eq!(postcard::from_bytes(bytes), Ok(Report::default()), "as 0.3.0 reads it");
+        assert_eq!(read_report(bytes), Some((Report::default(), viewers)));
 
         let list = ViewerInquiry::List { stream: "s".into(), only: None, from: 5, limit: 6 };
         assert_eq!(encode(&LinkMessage::Inquiry(4, list)), b"\x07\x04\0\x01s\0\x05\x06"[..]);

@@ -31,8 +31,6 @@ pub(super) struct LinkInquiries {
 
 #[derive(Default)]
 struct Pending {
-    /// Whether the edge has shown that it reads inquiries.
-    is_understood: bool,
     last_number: u64,
     replies: HashMap<u64, oneshot::Sender<InquiryAnswer>>,
 }
@@ -48,7 +46,7 @@ impl LinkInquiries {
     fn ask(&self, inquiry: &ViewerInquiry) -> Option<oneshot::Receiver<InquiryAnswer>> {
         let mut state = self.state.lock();
         state.replies.retain(|_, reply| !reply.is_closed());
-        if !state.is_understood || state.replies.len() >= INQUIRIES_MAX {
+        if state.replies.len() >= INQUIRIES_MAX {
             return None;
         }
 
@@ -88,10 +86,8 @@ impl EdgeServer {
         departures.retain(|it| is_name(it.stream.as_str()) && is_plausible(&it.viewer));
         self.0.registry.add_departures(departures);
 
-        let mut state = link.state.lock();
-        state.is_understood = true;
         if let Some((number, mut answer)) = answer
-            && let Some(reply) = state.replies.remove(&number)
+            && let Some(reply) = link.state.lock().replies.remove(&number)
         {
             answer.viewers.retain(is_plausible);
             let _too_late = reply.send(answer);

@@ -166,9 +166,7 @@ impl ServedLink {
                 tracing::info!(edge = name, "edge linked");
             }
             audience.report(audiences);
-            if let Some(viewers) = viewers {
-                self.server.on_viewer_report(inquiries, viewers);
-            }
+            self.server.on_viewer_report(inquiries, viewers);
         }
     }
 }
