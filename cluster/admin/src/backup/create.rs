@@ -4,6 +4,7 @@ use std::{collections::BTreeMap, path::Path, time::Duration};
 
 use anyhow::{Context as _, bail, ensure};
 use futures_util::stream;
+use proto::level::Level;
 use reqwest::Method;
 use storage_io::disk;
 
@@ -119,10 +120,15 @@ async fn add_backup(target: &Client, to: &Path, options: &Options) -> anyhow::Re
         to.display()
     );
     let status = target.status().await?;
+    ensure!(
+        status.level.current >= Level::FLOOR,
+        "the cluster is below feature level {}: raise it first, or back it up with its own version of stoa",
+        Level::FLOOR.0
+    );
     places::refuse_trial(&location, &status).await?;
     places::refuse_clone(&location, &status).await?;
-    let place = Place::of(&location, &status)?;
-    if let Some(place) = place.as_ref().filter(|_| !options.is_new_location) {
+    let place = Place::of(&location)?;
+    if !options.is_new_location {
         place.refuse_if_emptied(target, &location).await?;
     }
 
@@ -140,7 +146,7 @@ async fn add_backup(target: &Client, to: &Path, options: &Options) -> anyhow::Re
 async fn write_locked(
     target: &Client,
     location: &Location,
-    place: Option<Place>,
+    place: Place,
     lock: &Lock,
     options: &Options,
 ) -> anyhow::Result<()> {
@@ -151,10 +157,7 @@ async fn write_locked(
         "the newest backup in {} is encrypted: give --encrypt-to again, or use another location",
         location.show("")
     );
-    let place = match place {
-        Some(place) => Some(place.identify(target, &catalog).await?),
-        None => None,
-    };
+    let place = place.identify(target, &catalog).await?;
     catalog.delete_unfinished().await?;
     leftovers::abort_uploads(location).await;
 
@@ -199,12 +202,11 @@ async fn write_locked(
 /// Makes a good backup the last one of the cluster, and of its location.
 async fn report_success(
     target: &Client,
-    place: Option<Place>,
+    place: Place,
     backup: &Position,
     options: &Options,
 ) -> anyhow::Result<()> {
     report(target, backup, true).await?;
-    let Some(place) = place else { return Ok(()) };
     place.record(target, backup, options.retention.is_some()).await
 }
 
@@ -266,7 +268,7 @@ async fn gather(
         uploaded.back_up(target, writer, options.skips_other_folders, copied).await?;
     }
     if has_unsaved {
-        let omission = "finished recordings may be missing: some were not in the store, as none are below feature level 4";
+        let omission = "finished recordings may be missing: some were not in the store yet";
         uploaded.omissions.push(omission.to_owned());
     }
 
@@ -366,8 +368,7 @@ async fn encode_rows(rows: &Rows, encoder: &Encoder, into: &LocalFile) -> anyhow
     Ok(encoder.encode(pieces, into.path()).await.context("encoding the rows")?.stored)
 }
 
-/// Tells the cluster that it has a backup. Without `Rule::ClusterId` it has no id, and keeps no
-/// record.
+/// Tells the cluster that it has a backup.
 async fn report(target: &Client, position: &Position, is_whole: bool) -> anyhow::Result<()> {
     let Some(cluster) = position.cluster.clone() else { return Ok(()) };
     let report = BackupReport {

@@ -2,10 +2,8 @@
 
 use std::{collections::BTreeMap, fmt, io, time::Duration};
 
-use anyhow::ensure;
 use axum::body::Bytes;
 use futures_util::{Stream, StreamExt as _, TryStreamExt as _, stream};
-use proto::level::Rule;
 use reqwest::{Method, Response};
 use storage_store::{Part, PartName};
 use tokio::time::{Instant, sleep, timeout};
@@ -77,23 +75,13 @@ impl Fault {
 /// Gives the nodes a moment to take their finished recordings into the store, and says whether
 /// some have not.
 pub(super) async fn has_unsaved_recordings(target: &Client) -> anyhow::Result<bool> {
-    let status = target.status().await?;
-    ensure!(
-        status.storage.is_some(),
-        "node {} cannot list stored files: ask a node of this version, or back up the rows alone with `stoa backup FILE`",
-        status.node
-    );
-
-    let can_save = status.level.is_some_and(|level| level.current.has(Rule::StoredRecordings));
-    let deadline = Instant::now() + if can_save { SAVED_WITHIN } else { Duration::ZERO };
+    let deadline = Instant::now() + SAVED_WITHIN;
     // Busy nodes finish files all the time, and each has none waiting now and then.
     let mut fewest: BTreeMap<u16, u64> = BTreeMap::new();
 
     loop {
         for node in storage_commands::status(target).await?.nodes {
-            // An older program does not report, and keeps its recordings to itself.
-            let unreported = u64::from(!can_save);
-            let unsaved = node.report.map_or(unreported, |report| report.unsaved);
+            let unsaved = node.report.map_or(0, |report| report.unsaved);
             let known = fewest.entry(node.node).or_insert(unsaved);
             *known = unsaved.min(*known);
         }

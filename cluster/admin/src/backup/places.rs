@@ -8,7 +8,6 @@
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
-use proto::level::Rule;
 use reqwest::{Method, Url};
 
 use super::{
@@ -34,13 +33,8 @@ pub(super) struct Place {
 }
 
 impl Place {
-    /// `None`: the cluster's level is too low to remember locations.
-    pub(super) fn of(location: &Location, status: &Status) -> anyhow::Result<Option<Self>> {
-        if !status.level.as_ref().is_some_and(|level| level.current.has(Rule::BackupLocations)) {
-            return Ok(None);
-        }
-
-        Ok(Some(Self { name: name_of(location)?, host: host_of(location), former_host: None }))
+    pub(super) fn of(location: &Location) -> anyhow::Result<Self> {
+        Ok(Self { name: name_of(location)?, host: host_of(location), former_host: None })
     }
 
     /// Refuses a known location that has no backups. It writes nothing, not even the folder.

@@ -10,7 +10,7 @@ use state_cluster::backups::BackupMark;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Position {
-    /// The cluster's id; `None` without `Rule::ClusterId`.
+    /// The cluster's id; `None` in a backup from before the cluster had one.
     pub(super) cluster: Option<String>,
     /// The clusters that it descends from, with the last entry of the backup that was restored.
     restored_from: BTreeMap<String, u64>,

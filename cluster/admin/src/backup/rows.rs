@@ -17,7 +17,6 @@ use super::{encoding::Encoding, local_file::LocalFile, position::Position, reade
 use crate::{
     backup_routes::CONFIRMED_HEADER,
     client::Client,
-    model::Status,
     output::{Progress, megabytes, quantity},
 };
 
@@ -58,12 +57,9 @@ pub(super) async fn download(
     let progress = Progress::default();
     progress.update("the node is exporting its state");
 
-    // Only the answer shows whether the node confirms backups itself, and by then it is too late to
-    // ask where the leader was.
-    let status_before = target.status().await;
     let route = if without_leader { "/v1/backup?withoutLeader=true" } else { "/v1/backup" };
     let mut answer = target.ask(Method::GET, route, None, None).await?;
-    let confirmed = answer.headers().get(CONFIRMED_HEADER).map(|value| value == "true");
+    let is_confirmed = answer.headers().get(CONFIRMED_HEADER).is_some_and(|value| value == "true");
 
     let mut bytes = 0_u64;
     while let Some(piece) = answer.chunk().await.context("the backup was interrupted")? {
@@ -74,9 +70,6 @@ pub(super) async fn download(
 
     progress.update("checking it");
     let mut rows = Rows::read(into).context("the backup did not arrive whole")?;
-    let index = rows.position.index;
-    let is_confirmed = confirmed
-        .unwrap_or_else(|| status_before.is_ok_and(|status| has_caught_up(&status, index)));
     if !is_confirmed {
         ensure!(
             without_leader,
@@ -87,19 +80,6 @@ pub(super) async fn download(
         rows.is_unconfirmed = true;
     }
     Ok(rows)
-}
-
-/// For nodes before 0.4.0, which send their rows however old: whether rows up to `index` have all
-/// that the leader had applied when the node reported `status`.
-pub(super) fn has_caught_up(status: &Status, index: u64) -> bool {
-    let member = |id: u16| status.nodes.iter().find(|node| node.node == id);
-    let (Some(leader), Some(_)) = (status.leader.and_then(member), member(status.node)) else {
-        return false;
-    };
-
-    let applied = if leader.node == status.node { status.applied } else { leader.applied };
-    // Programs without feature levels do not tell each other how far they are.
-    applied.map_or_else(|| leader.linked && status.level.is_none(), |applied| index >= applied)
 }
 
 fn ends_with_trailer(path: &Path) -> io::Result<bool> {

@@ -7,7 +7,6 @@ use std::{fs, io::Read as _, path::PathBuf};
 use age::{secrecy::ExposeSecret as _, x25519};
 use futures_util::stream;
 use proto::time::LogTime;
-use serde_json::json;
 use tempfile::TempDir;
 
 use super::{
@@ -24,7 +23,7 @@ use super::{
     receipt::{self, RECEIPT},
     restore_mark::{RestoreMark, refuse_unfinished_restore},
     retention::Retention,
-    rows::{Inventory, Rows, has_caught_up},
+    rows::{Inventory, Rows},
     uploaded::{UploadedRecordings, shared_file},
     writer::Writer,
 };
@@ -366,28 +365,4 @@ async fn a_folder_is_refused_from_the_beginning_of_a_restore_until_one_finishes(
 
     RestoreMark::set(data.path()).await.unwrap().finish().await.unwrap();
     refuse_unfinished_restore(data.path()).unwrap();
-}
-
-#[test]
-fn rows_of_an_older_node_are_current_if_they_reach_what_its_leader_had_applied() {
-    let is_current = |asked: u16, leader: Option<u16>, leaders_applied: Option<u64>| {
-        let node = |id: u16, applied: Option<u64>| {
-            json!({
-                "node": id, "address": "", "http": "", "role": "voter", "leads": false,
-                "linked": true, "applied": applied,
-            })
-        };
-        let status = json!({
-            "node": asked, "leader": leader, "term": 1, "logBytes": 0, "storeBytes": 0,
-            "nodes": [node(1, leaders_applied), node(2, Some(3))],
-            "level": { "current": 4, "highest": 4 },
-        });
-        has_caught_up(&serde_json::from_value(status).unwrap(), 50)
-    };
-
-    assert!(is_current(2, Some(1), Some(50)));
-    assert!(!is_current(2, Some(1), Some(51)), "behind");
-    assert!(!is_current(2, Some(1), None), "the leader does not answer");
-    assert!(!is_current(2, None, Some(50)), "no leader");
-    assert!(!is_current(3, Some(1), Some(50)), "removed");
 }
