@@ -55,7 +55,6 @@ mod proxy_faults;
 mod request_id;
 mod request_span;
 mod rest;
-mod route_aliases;
 mod route_log;
 mod sendfile;
 mod server;

@@ -96,8 +96,8 @@ const OWNERS_ACTIONS: [&str; 4] = [
     "PUT /v1/owned-streams/{stream}/owner",
 ];
 
-/// Routes that were renamed after a release had recorded them, and the name that their entries
-/// keep. Programs and alerts find entries by their action.
+/// Routes whose entries have another name as their action. The manual lists these names, and
+/// programs and alerts find entries by them.
 const RECORDED_ROUTES: [(&str, &str); 3] = [
     ("/v1/rooms/{room}/admission", "/v1/rooms/{room}/door"),
     ("/v1/rooms/{room}/live/mutes-and-bans", "/v1/rooms/{room}/live/restraints"),
@@ -151,10 +151,10 @@ fn recorded_action(action: &str, has_lifetime: bool) -> String {
     if has_lifetime && SIGNING_READS.contains(&action) {
         return MAKE_ASSET_LINK.to_owned();
     }
-    let released = RECORDED_ROUTES.iter().find_map(|(current, recorded)| {
+    let recorded = RECORDED_ROUTES.iter().find_map(|(current, recorded)| {
         action.strip_suffix(current).map(|method| format!("{method}{recorded}"))
     });
-    released.unwrap_or_else(|| action.to_owned())
+    recorded.unwrap_or_else(|| action.to_owned())
 }
 
 pub(crate) fn operator_actor(operator: &Operator) -> AuditActor {

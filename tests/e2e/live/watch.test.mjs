@@ -154,10 +154,10 @@ extended("a viewer who is invited comes into the call in its own style, and watc
   const { stream } = (await rest(node, "POST", `/rooms/${room}/egress`, { token: host, body: { identity: "teacher", transcode: false } })).body;
   const viewer = await visit("/healthz", later, { size: PHONE });
 
-  // The first reads of the card meet the rate limit.
+  // The first reads of the details meet the rate limit.
   let reads = 0;
   await viewer.page.setRequestInterception(true);
-  viewer.page.on("request", (request) => (request.url().endsWith("/card") && ++reads <= 2 ? request.respond({ status: 429 }) : request.continue()));
+  viewer.page.on("request", (request) => (request.url().endsWith("/details") && ++reads <= 2 ? request.respond({ status: 429 }) : request.continue()));
   await viewer.page.goto(`${node.http}/watch/${stream}`);
   await viewer.reads(room);
 

@@ -170,8 +170,7 @@ extended("the console waits for a verdict that a frozen leader delays", shared, 
 });
 
 extended("a token still opens the console, and the pages turn around for Arabic", shared, async ({ later }) => {
-  // The released address of the tab.
-  const page = await openConsole(later, "?lang=ar#trail");
+  const page = await openConsole(later, "?lang=ar#audit-log");
   await page.click("summary");
   await inspect(page, "sign-in-ar");
   await page.type("textarea", adminToken());

@@ -83,7 +83,7 @@ fn responses(spec: &OperationSpec, schemas: &mut Map<String, Value>) -> Value {
         None => json!({ "description": "Done." }),
     };
 
-    // Generated clients know the answer by its released name, so the new field stands beside that.
+    // The answer's schema names its type in generated clients, so `erasure` is added beside it.
     if spec.query.contains(&"erase")
         && let Some(Value::Object(schema)) = done.pointer_mut("/content/application~1json/schema")
     {

@@ -13,7 +13,6 @@ use platform_http::{
 use serde_json::{Map, Value, json};
 
 use self::{examples::Example, operation_id::operation_id};
-use crate::route_aliases::ROUTE_ALIASES;
 
 mod declared;
 mod examples;
@@ -47,9 +46,10 @@ fn with_server(document: Bytes) -> Bytes {
 fn document(operations: &[OperationSpec], more: &[Schemas]) -> Value {
     let examples = Example::all();
     let mut paths = Map::new();
-    // An alias has a `path` of its own, and the topic of the current one.
-    let mut add = |spec: &OperationSpec, path: &str, mut operation: Value| {
-        let id = operation_id(spec.method, path);
+    let mut schemas: Map<_, _> = serde_json::from_str(JSON_SCHEMAS).unwrap_or_default();
+    for spec in operations.iter().copied().chain([DOCUMENT.operation]) {
+        let mut operation = declared::describe(&spec, &mut schemas);
+        let id = operation_id(spec.method, spec.path);
         if let Some(example) = examples.iter().find(|example| example.operation == id) {
             example.add_to(&mut operation);
         }
@@ -58,20 +58,12 @@ fn document(operations: &[OperationSpec], more: &[Schemas]) -> Value {
             operation.insert("x-topic".to_owned(), topics::topic_of(spec.path).into());
         }
 
-        let item = paths.entry(path.to_owned()).or_insert_with(|| json!({}));
+        let item = paths.entry(spec.path.to_owned()).or_insert_with(|| json!({}));
         if let Value::Object(item) = item {
             item.insert(spec.method.to_lowercase(), operation);
         }
-    };
-
-    let mut schemas: Map<_, _> = serde_json::from_str(JSON_SCHEMAS).unwrap_or_default();
-    for spec in operations.iter().copied().chain([DOCUMENT.operation]) {
-        add(&spec, spec.path, declared::describe(&spec, &mut schemas));
-        for (path, _) in ROUTE_ALIASES.into_iter().filter(|(_, current)| *current == spec.path) {
-            let alias = declared::describe(&OperationSpec { path, ..spec }, &mut schemas);
-            add(&spec, path, deprecated(alias));
-        }
     }
+
     schemas.extend(more.iter().flat_map(|make| make()));
     if let Some(Value::Object(members)) =
         schemas.get_mut("Problem").and_then(|problem| problem.get_mut("properties"))
@@ -116,16 +108,9 @@ fn describe_problem(members: &mut Map<String, Value>) {
     members.insert("known_as".to_owned(), known_as);
 }
 
-fn deprecated(mut operation: Value) -> Value {
-    if let Value::Object(operation) = &mut operation {
-        operation.insert("deprecated".to_owned(), true.into());
-    }
-    operation
-}
-
 /// The first segment of a path, after its version.
 fn tag(path: &str) -> &str {
-    // Generated clients have modules named after the released tags of `/embed`, which skip it.
+    // Generated clients name their modules after the tags, which skip `/embed` too.
     let rest = path.strip_prefix("/v1/").or_else(|| path.strip_prefix("/embed/"));
     rest.unwrap_or(path).split('/').find(|segment| !segment.is_empty()).unwrap_or_default()
 }

@@ -142,18 +142,8 @@ const VERBS: &[&str] = &[
 ];
 
 /// Segments that end like a plural and name one thing.
-const SINGULARS: &[&str] = &[
-    "bypass",
-    "details",
-    "egress",
-    "ingress",
-    "pass",
-    "rules",
-    "settings",
-    "sms",
-    "statistics",
-    "status",
-];
+const SINGULARS: &[&str] =
+    &["details", "egress", "ingress", "pass", "rules", "settings", "sms", "statistics", "status"];
 
 /// `GET /v1/groups/{group}/members` as `listGroupMembers`.
 pub(super) fn operation_id(method: &str, path: &str) -> String {

@@ -1,5 +1,4 @@
-//! Tests of the routes of calls and streams as the gateway serves them: with its aliases, and with
-//! chat.
+//! Tests of the routes of calls and streams as the gateway serves them, together with chat.
 
 mod egress;
 mod notes;

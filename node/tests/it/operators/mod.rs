@@ -1,7 +1,6 @@
 //! Operators: their sessions, their roles and the audit log.
 
 mod account_logins;
-mod aliases;
 mod audit_log;
 mod first_operator;
 mod provider;
