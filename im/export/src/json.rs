@@ -4,7 +4,6 @@ use im_core::requests::output;
 use platform_protojson::pb::{self, Json};
 use proto::{
     im::{Answer, Content, Query, QueryKind},
-    level::Level,
     store::View,
     time::LogTime,
 };
@@ -28,7 +27,7 @@ pub(crate) fn ask(rows: &dyn View, kind: QueryKind) -> Option<Answer> {
 
 /// The body of the response that has an answer.
 pub(crate) fn response(answer: Option<&Answer>, about: &str) -> Value {
-    let body = answer.and_then(|answer| output::answer(answer, about, Level::MAX));
+    let body = answer.and_then(|answer| output::answer(answer, about));
     let Value::Object(frame) = wire(&pb::ServerFrame { body, ..pb::ServerFrame::default() }) else {
         return Value::Null;
     };

@@ -7,12 +7,11 @@ use im_core::requests::output;
 use proto::{
     error::NodeError,
     im::{Answer, Body, ConversationId, Message, QueryKind, Sequence, UserId},
-    level::Rule,
     store::View,
     time::LogTime,
 };
 use serde_json::{Value, json};
-use state_chat::{ChatRows, Trace, TraceKind, TracePage, TraceSearch, find_traces};
+use state_chat::{ChatRows, Trace, TraceKind, TracePage, TraceScope, TraceSearch, find_traces};
 
 use crate::{
     json::{ask, leave_out_merged_items, own_content, time, wire, with_fields},
@@ -63,7 +62,7 @@ pub(crate) async fn write(pages: &mut Pages) -> Result<(), NodeError> {
 fn read_page(rows: &dyn View, user: &UserId, Position { next, mut last }: Position) -> Found {
     let author = BTreeMap::from([(user.clone(), LogTime(u64::MAX))]);
     let from = next.unwrap_or_default();
-    let search = TraceSearch { group: None, authors: &author, level: Rule::Erasure.level() };
+    let search = TraceSearch { group: None, authors: &author, scope: TraceScope::Writings };
     let TracePage { traces, next } = find_traces(rows, search, &from, TRACES_MAX);
 
     let (mut groups, mut messages, mut reactions) = (Vec::new(), Vec::new(), Vec::new());

@@ -28,7 +28,7 @@ impl Service {
         owner: Option<UserId>,
         creation: &Creation,
     ) -> Result<File, Error> {
-        // Where the level has reservations, the log also holds the length against the limit.
+        // The log also holds the length against the limit.
         if let Some(owner) = &owner {
             self.context.log.permit(owner.as_str(), Demand::Storage)?;
         }

@@ -37,7 +37,6 @@ use proto::{
         query::{Access, QueryKind},
         reject::Reject,
     },
-    level::Rule,
 };
 use rooms_signal::open_rooms::OpenRoomEvent;
 use state_chat_services::chat_invitations::ChatInvitations;
@@ -162,13 +161,7 @@ impl Chat {
 
     /// Signs the links to files for a reader with these makers.
     pub(crate) fn links_for(&self, reader: &Provenance) -> Links {
-        self.links.ending_with(&self.link_makers(reader))
-    }
-
-    /// The makers that a reader's links name: none while an older node would refuse them.
-    pub(crate) fn link_makers(&self, reader: &Provenance) -> Provenance {
-        let may_name = self.shared.log.level().has(Rule::Endings);
-        if may_name { reader.clone() } else { Provenance::default() }
+        self.links.ending_with(reader)
     }
 
     /// Delivers node events and runs timers. Ends when the node closes its queue.

@@ -1,7 +1,7 @@
 //! A request's way to the node through its review. Each is a task of its own, so reviews overlap,
 //! and a socket that closes meanwhile loses no message.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use im_core::{
     node_api::RequestError, requests::output, resume_buffer::ResumeBuffer,
@@ -11,11 +11,9 @@ use platform_http::{Error, Provenance};
 use proto::{
     error::NodeError,
     im::{
-        Actor, ChatAction, ChatCommand, ChatReply, ConversationId, DeviceId, Profile, Reject,
-        Sequence, UserId,
-        command::{ConversationAction, Guard, RequestKey},
+        Actor, ChatCommand, ChatReply, DeviceId, Profile, UserId,
+        command::{Guard, RequestKey},
     },
-    level::Rule,
 };
 use state_chat::ChatRows;
 use state_chat_effects::callbacks::{self, Callbacks};
@@ -99,15 +97,7 @@ impl Chat {
         options: ReviewOptions,
     ) -> Result<PendingReply, Error> {
         let (guard, action) = command.action.split_guard();
-        // Without the rule, the guard is dropped, as older nodes do.
-        let has_guards = self.shared.log.level().has(Rule::RequestGuards);
-        let guard = if has_guards { guard } else { Guard::default() };
-        command.action = self.for_present_level(action).await?;
-        if let ChatAction::DeliveredMany(cursors) = &command.action
-            && self.shared.log.level() < command.action.level()
-        {
-            return self.start_each_delivered(&command.actor, cursors).await;
-        }
+        command.action = action;
 
         let kind = ReviewKind::of(&command.action).filter(|_| !options.is_skipped);
         let is_reviewed = kind.is_some_and(|kind| self.reviewer_of(kind).is_some());
@@ -126,38 +116,6 @@ impl Chat {
             // The caller may be gone.
             let _ = back.send(reply.map_err(request_error));
         }));
-        Ok(PendingReply::Change(reply))
-    }
-
-    /// `DeliveredMany` for a cluster whose level lacks it: one command for each conversation.
-    async fn start_each_delivered(
-        &self,
-        actor: &Actor,
-        cursors: &BTreeMap<ConversationId, Sequence>,
-    ) -> Result<PendingReply, Error> {
-        let mut started = Vec::with_capacity(cursors.len());
-        for (conversation, seq) in cursors {
-            let action = ConversationAction::Delivered { seq: *seq };
-            let action = ChatAction::Conversation { conversation: conversation.clone(), action };
-            started.push(self.start_command(ChatCommand { actor: actor.clone(), action }).await?);
-        }
-
-        let chat = self.clone();
-        let all_done = async move {
-            for pending in started {
-                match chat.wait_for_reply(pending).await {
-                    Ok(_)
-                    | Err(Error::Rejected(
-                        Reject::ConversationNotFound | Reject::MessageNotFound { .. },
-                    )) => {}
-                    Err(error) => return Err(request_error(error)),
-                }
-            }
-            Ok(ChatReply::Done)
-        };
-        let (back, reply) = oneshot::channel();
-        // The caller may be gone.
-        tokio::spawn(async move { drop(back.send(all_done.await)) });
         Ok(PendingReply::Change(reply))
     }
 

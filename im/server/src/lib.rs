@@ -23,7 +23,6 @@ mod live_moderation;
 pub mod log;
 pub mod mint;
 pub mod oidc;
-mod older_level;
 pub mod rest;
 pub mod review;
 pub mod socket;

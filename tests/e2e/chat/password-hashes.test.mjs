@@ -6,7 +6,6 @@ import { join } from "node:path";
 
 import { backendToken, ok, rest } from "../../harness/chat.mjs";
 import { stoa } from "../../harness/cluster.mjs";
-import { StoaNode } from "../../harness/node.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 
 const PASSWORD = "pässword";
@@ -106,11 +105,4 @@ scenario("a hash that is unknown, damaged or too costly is refused with its fiel
   const account = { user: "both", passwordHash: HASHES.werkzeug };
   assert.match((await importAccounts(shared.node, [{ ...account, password: PASSWORD }]))[0].message, /not both/);
   assert.match((await rest(shared.node, "POST", "/accounts", { body: account })).body.detail, /passwordHash.*only a back end/);
-});
-
-scenario("hashes wait for the level at which every node can check them", shared, async ({ later }) => {
-  const node = await StoaNode.start({ env: { STOA_LEVEL_MAX: "3" } });
-  later({ close: () => node.stop() });
-  const rows = await importAccounts(node, [{ user: "ada", passwordHash: HASHES.werkzeug }, { user: "bob" }]);
-  assert.deepEqual(rows.map(({ outcome, code }) => [outcome, code]), [["refused", 5011], ["created", undefined]]);
 });

@@ -3,7 +3,7 @@
 import { strict as assert } from "node:assert";
 import { join } from "node:path";
 
-import { Chatter, chatToken, enroll, newCmid, ok, privately, rest, text } from "../../harness/chat.mjs";
+import { Chatter, chatToken, enroll, ok, privately, rest, text } from "../../harness/chat.mjs";
 import { stoa } from "../../harness/cluster.mjs";
 import { download, upload } from "../../harness/files.mjs";
 import { StoaNode } from "../../harness/node.mjs";
@@ -13,8 +13,8 @@ const shared = stage();
 const as = (user, method, path, body, node = shared.node) =>
   ok(node, method, path, { token: chatToken({ sub: user }), body });
 
-async function ownNode(later, options) {
-  const node = await StoaNode.start(options);
+async function ownNode(later) {
+  const node = await StoaNode.start();
   later({ log: node.log, close: () => node.stop() });
   return node;
 }
@@ -102,23 +102,6 @@ scenario("one request renews the links of many files", shared, async () => {
   });
   assert.match(tooMany.body.detail, /ids of one request/);
 });
-
-scenario(
-  "below feature level 4, deliveries are confirmed, and threads and scheduling are refused",
-  {},
-  async ({ later }) => {
-    const node = await ownNode(later, { env: { STOA_LEVEL_MAX: "3" } });
-    assert.deepEqual(await deliverMany(node, "ann", ["ben", "cyd"]), ["1", "1"]);
-
-    const send = { user: "ben", cmid: newCmid(), content: text("x") };
-    for (const [path, body] of [
-      ["/messages", { ...send, options: { thread: 1 } }],
-      ["/scheduled", { send, at: Date.now() }],
-    ]) {
-      assert.equal((await rest(node, "POST", path, { token: chatToken({ sub: "ann" }), body })).body.code, 5011);
-    }
-  },
-);
 
 scenario("a restore from a backup resets the sync of every device", {}, async ({ later }) => {
   const node = await ownNode(later);

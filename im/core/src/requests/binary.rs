@@ -1,5 +1,5 @@
-//! Requests in protobuf. Clients of 0.3.0 and older write them from a schema without presence, in
-//! which a field that is zero is left out.
+//! Requests in protobuf. A client that does not set `hasPresence` writes them from a schema without
+//! presence, in which a field that is zero is left out.
 
 use platform_http::Error;
 use proto::im::command::{AccountAction, ChatAction, GroupAction};

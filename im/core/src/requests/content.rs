@@ -219,8 +219,7 @@ pub(crate) const fn write_priority(priority: Priority) -> pb::Priority {
 
 pub(crate) fn write_message(message: &Message) -> pb::Message {
     match &message.body {
-        // The row of a message that was removed before `Rule::BareTombstones` holds more than its
-        // tombstone.
+        // An old row of a removed message may hold more than its tombstone.
         Body::Gone { how, by, at } => write_fields(&message.tombstone(*how, by.clone(), *at)),
         Body::Content(_) => write_fields(message),
     }

@@ -12,7 +12,6 @@ use proto::{
         query::{Answer, ConversationView, HistoryPage, Page, ProfileView, SyncAnswer, Value},
         reject::Reject,
     },
-    level::Level,
 };
 
 use super::{
@@ -102,8 +101,8 @@ pub fn error(error: &Error) -> pb::Error {
 /// The result of the query after a command, merged with the command's reply: the users who could
 /// not be added to a new group.
 #[must_use]
-pub fn completed(answer: &Answer, reply: &ChatReply, subject: &str, level: Level) -> Option<Body> {
-    let mut response = self::answer(answer, subject, level)?;
+pub fn completed(answer: &Answer, reply: &ChatReply, subject: &str) -> Option<Body> {
+    let mut response = self::answer(answer, subject)?;
     if let (Body::Group(group), ChatReply::Members { failed, .. }) = (&mut response, reply) {
         group.failed = failed.iter().map(|(user, why)| member_failed(user, why)).collect();
     }
@@ -112,7 +111,7 @@ pub fn completed(answer: &Answer, reply: &ChatReply, subject: &str, level: Level
 
 /// The answer to a query, `about` what the request said; `None` for queries that no client asks.
 #[must_use]
-pub fn answer(answer: &Answer, subject: &str, level: Level) -> Option<Body> {
+pub fn answer(answer: &Answer, subject: &str) -> Option<Body> {
     let body = match answer {
         Answer::Account(account) => Body::Account(accounts::write_account(subject, account)),
         Answer::Devices(devices) => {
@@ -126,9 +125,7 @@ pub fn answer(answer: &Answer, subject: &str, level: Level) -> Option<Body> {
             let next = if page.more { page.rows.last() } else { None };
             Body::Conversations(pb::Conversations {
                 conversations: page.rows.iter().map(|(_, view)| conversation(view)).collect(),
-                next: next
-                    .map(|(place, _)| text::page_cursor_text(place, level))
-                    .unwrap_or_default(),
+                next: next.map(|(place, _)| text::page_cursor_text(place)).unwrap_or_default(),
             })
         }
         Answer::Conversation(view) => Body::Conversation(conversation(view)),

@@ -10,7 +10,6 @@ use proto::{
         limit::PAGE_MAX,
         query::{HeadCursor, ListCursor, MemberCursor, PageOf, Search, SearchCursor},
     },
-    level::{Level, Rule},
     time::LogTime,
 };
 
@@ -142,12 +141,10 @@ pub(crate) fn fields(set: BTreeMap<String, String>) -> BTreeMap<String, Option<S
     set.into_iter().map(|(key, value)| (key, (!value.is_empty()).then_some(value))).collect()
 }
 
-/// The next page may be asked of any node, and older programs cannot read `latest`.
-pub(crate) fn page_cursor_text(place: &ListCursor, level: Level) -> String {
+/// `pinned.at-latest.conversation`.
+pub(crate) fn page_cursor_text(place: &ListCursor) -> String {
     let ListCursor { pinned, at, conversation, latest } = place;
-    let latest =
-        if level.has(Rule::ListCursorTime) { format!("-{}", latest.0) } else { String::new() };
-    format!("{}.{}{latest}.{conversation}", u8::from(*pinned), at.0)
+    format!("{}.{}-{}.{conversation}", u8::from(*pinned), at.0, latest.0)
 }
 
 pub(crate) fn page_cursor(after: &str, requested: u32) -> Result<PageOf<ListCursor>, Error> {
@@ -158,9 +155,7 @@ pub(crate) fn page_cursor(after: &str, requested: u32) -> Result<PageOf<ListCurs
             "1" => true,
             _ => return None,
         };
-        let times = parts.next()?;
-        // Pages that an earlier version began do not say it.
-        let (at, latest) = times.split_once('-').unwrap_or((times, "18446744073709551615"));
+        let (at, latest) = parts.next()?.split_once('-')?;
         let (at, latest) = (LogTime(at.parse().ok()?), LogTime(latest.parse().ok()?));
         Some(ListCursor { pinned, at, conversation: parts.next()?.parse().ok()?, latest })
     };
@@ -197,6 +192,10 @@ pub(crate) fn search(user: UserId, requested: pb::Search) -> Result<Search, Erro
         // No conversation id begins with a digit.
         let timed = place.split_once('.').and_then(|(at, rest)| Some((at.parse().ok()?, rest)));
         let (at, conversation) = timed.map_or((None, place), |(at, rest)| (Some(at), rest));
+        // Only a search within one conversation has cursors without a time.
+        if at.is_none() && requested.conversation.is_empty() {
+            return None;
+        }
         Some(SearchCursor { at: at.map(LogTime), conversation: conversation.parse().ok()?, before })
     };
     let malformed = Error::Malformed("after is not from an earlier answer");
@@ -227,13 +226,11 @@ pub(crate) fn sequences<C: FromIterator<Sequence>>(seqs: &[u64]) -> C {
 
 #[cfg(test)]
 mod tests {
-    use super::{Level, page_cursor, page_cursor_text};
+    use super::{page_cursor, page_cursor_text};
 
     #[test]
-    fn a_cursor_has_the_form_that_every_node_of_its_level_reads() {
+    fn a_page_cursor_is_written_as_it_was_read() {
         let cursor = page_cursor("1.5-9.g:team", 0).unwrap().after.unwrap();
-        assert_eq!(page_cursor_text(&cursor, Level::JOBS), "1.5-9.g:team");
-        assert_eq!(page_cursor_text(&cursor, Level::BASE), "1.5.g:team");
-        assert!(page_cursor("1.5.g:team", 0).is_ok());
+        assert_eq!(page_cursor_text(&cursor), "1.5-9.g:team");
     }
 }

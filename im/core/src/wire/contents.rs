@@ -54,8 +54,8 @@ pub(super) fn has_attachments(body: &mut Body) -> bool {
     is_found
 }
 
-/// Adds a line with the name of each attachment to its text. Clients up to 0.4.0 show only the
-/// text, which would be empty, or give no sign of the files.
+/// Adds a line with the name of each attachment to its text. A client without `showsAttachments`
+/// shows only the text, which would be empty, or give no sign of the files.
 pub(crate) fn name_attachments(body: &mut Body) {
     visit_contents(body, &mut |content| {
         let Some(Kind::Text(pb::Text { text, attachments })) = &mut content.kind else { return };

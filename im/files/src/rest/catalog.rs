@@ -223,7 +223,6 @@ async fn read<T: Send + 'static>(
     api: &Api,
     look: impl FnOnce(&dyn View) -> T + Send + 'static,
 ) -> Result<T, Error> {
-    api.check_level()?;
     api.context.log.linearizable().await?;
     Ok(api.context.log.read(look).await?)
 }

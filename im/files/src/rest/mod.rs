@@ -11,10 +11,7 @@ use std::{ops::Deref, sync::Arc};
 use axum::extract::FromRef;
 use im_server::{Chat, rest::ChatCaller};
 use platform_http::{Error, rest::Endpoints};
-use proto::{
-    error::{ErrorCode, NodeError},
-    level::Rule,
-};
+use proto::error::{ErrorCode, NodeError};
 use state_chat_effects::files::{File, FileId};
 
 use crate::service::Service;
@@ -22,12 +19,6 @@ use crate::service::Service;
 /// The state of the handlers.
 #[derive(Clone)]
 struct Api(Arc<Service>);
-
-impl Api {
-    fn check_level(&self) -> Result<(), Error> {
-        Ok(self.context.log.require_rule(Rule::Files)?)
-    }
-}
 
 impl Deref for Api {
     type Target = Arc<Service>;

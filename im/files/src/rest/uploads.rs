@@ -75,7 +75,6 @@ async fn handle(
 async fn serve(api: &Api, parts: &mut Parts, body: &mut Pieces) -> Result<Response, Error> {
     let caller: ChatCaller = authenticate(api, parts).await?;
     tus::check_version(&parts.headers).map_err(from_tus)?;
-    api.check_level()?;
     let Some(id) = parts.uri.path().strip_prefix(ALL).and_then(|rest| rest.strip_prefix('/'))
     else {
         return create(api, caller, Creation::parse(&parts.headers).map_err(from_tus)?, body).await;

@@ -1,16 +1,11 @@
 //! What a search finds.
 
 use proto::{
-    im::{
-        ChatAction, Sequence,
-        command::GroupAction,
-        limit::SEARCH_ROWS_MAX,
-        query::{Search, SearchCursor},
-    },
+    im::{ChatAction, command::GroupAction, limit::SEARCH_ROWS_MAX},
     time::LogTime,
 };
 
-use crate::node::{Node, conversation, on_group, search, text, user};
+use crate::node::{Node, on_group, search, text, user};
 
 #[test]
 fn parts_of_words_are_found_in_any_script_before_and_after_they_are_written() {
@@ -102,22 +97,6 @@ fn matches_from_before_a_user_joined_neither_show_nor_hide_older_ones() {
 
     node.restart();
     assert_eq!(node.find("bob", "plan"), ["plan for bob"]);
-}
-
-#[test]
-fn a_cursor_of_an_earlier_release_goes_on_in_its_order() {
-    let mut node = Node::started();
-    for to in ["c:ada:bob", "c:ada:cyd", "c:ada:bob", "c:ada:cyd"] {
-        node.send("ada", to, "hello");
-    }
-
-    let after =
-        SearchCursor { at: None, conversation: conversation("c:ada:bob"), before: Sequence(2) };
-    let search = Search { after: Some(after), ..search("ada", "hello") };
-    let found = node.index.search(&*node.disk.rows.read(), None, &search).unwrap();
-    let found: Vec<_> =
-        found.messages.iter().map(|(id, message)| format!("{id}/{}", message.seq.0)).collect();
-    assert_eq!(found, ["c:ada:bob/1", "c:ada:cyd/2", "c:ada:cyd/1"]);
 }
 
 #[test]

@@ -222,20 +222,16 @@ impl Node {
         contents.collect()
     }
 
-    /// Checks that the index, the scan and the search of earlier releases find the same, and that
-    /// the first two have the newest first. Returns how many messages that is.
+    /// Checks that the index and the scan find the same, with the newest first. Returns how many
+    /// messages that is.
     pub(crate) fn compare(&self, search: &Search) -> usize {
         let rows = self.disk.rows.read();
         let viewer = Some(&search.user);
-        let by = |method| {
-            all_pages(search, |page| state_chat::search(&*rows, viewer, page, method)).map(places)
-        };
+        let scan = |page: &Search| state_chat::search(&*rows, viewer, page, SearchMethod::Scan);
 
-        let mut expected = by(SearchMethod::ByConversation);
-        if let Ok(places) = &mut expected {
-            places.sort_by(|a, b| b.cmp(a));
-        }
-        assert_eq!(by(SearchMethod::Scan), expected, "the scan of {search:?}");
+        let expected = all_pages(search, scan).map(places);
+        let is_newest_first = expected.iter().all(|places| places.is_sorted_by(|a, b| a > b));
+        assert!(is_newest_first, "the scan of {search:?}");
         let indexed = all_pages(search, |page| self.index.search(&*rows, viewer, page));
         assert_eq!(indexed.map(places), expected, "{search:?}");
         expected.map_or(0, |places| places.len())

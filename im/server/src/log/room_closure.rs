@@ -3,26 +3,16 @@
 use std::sync::Arc;
 
 use platform_log::{
-    LogClient, Update,
+    LogClient,
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
-use proto::{
-    im::{Actor, ChatAction, ChatCommand, LiveChatId, live_chat::LiveChatAction},
-    level::Rule,
-    room::event::EventKind,
-};
-use state_machine::{
-    chat::{Chat, EndLiveChat},
-    rooms::{RoomDomainEvent, Rooms},
-};
+use proto::im::{Actor, ChatAction, ChatCommand, LiveChatId, live_chat::LiveChatAction};
+use state_machine::chat::{Chat, EndLiveChat};
 use state_streams::stream_details;
 
 /// Runs the jobs that closing rooms leave. They do nothing unless calls have live chats.
 pub fn end_live_chats_with_rooms(log: &LogClient, live_in_calls: bool) {
     Runner::start(log, Arc::new(Ender { live_in_calls }));
-    if live_in_calls {
-        spawn::task(end_without_jobs(log.clone()));
-    }
 }
 
 struct Ender {
@@ -39,24 +29,6 @@ impl Worker for Ender {
         match attempt.log.submit::<Chat>(&end).await {
             Ok(_) => AttemptEnd::Done(()),
             Err(error) => AttemptEnd::Retry(error.to_string()),
-        }
-    }
-}
-
-/// Without jobs, the leader ends the live chats of the rooms it sees closing.
-async fn end_without_jobs(log: LogClient) {
-    let mut rooms = log.subscribe::<Rooms>();
-    while !log.level().has(Rule::LiveChatEndJob) {
-        let Update::Events { events, .. } = rooms.next().await else { continue };
-        for event in events.iter().filter(|_| log.is_leader()) {
-            if let RoomDomainEvent::Changed(events) = event
-                && let Some(last) = events.last()
-                && matches!(last.kind, EventKind::RoomClosed(..))
-                && let Some(end) = end(last.room.as_str())
-                && log.submit::<Chat>(&end).await.is_err()
-            {
-                metrics::counter!("stoa_room_close_events_dropped_total").increment(1);
-            }
         }
     }
 }

@@ -8,10 +8,8 @@ use platform_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     im::{Answer, UserId, query::Search},
-    level::Rule,
     store::{Direction, ScanControl, View},
 };
-use state_chat::SearchMethod;
 use tokio::sync::Semaphore;
 
 /// Searches that run or wait; more are refused.
@@ -54,12 +52,7 @@ impl Searches {
 
     fn run(&self, viewer: Option<&UserId>, search: &Search) -> Result<Box<Answer>, RequestError> {
         let rows = ShortReads { log: &self.log, error: Cell::new(None) };
-        // A node of an earlier release may get the next request, and must understand its cursor.
-        let found = if !self.log.level().has(Rule::SearchIndex) && search.conversation.is_none() {
-            state_chat::search(&rows, viewer, search, SearchMethod::ByConversation)
-        } else {
-            self.index.search(&rows, viewer, search)
-        };
+        let found = self.index.search(&rows, viewer, search);
 
         match rows.error.take() {
             Some(error) => Err(error.into()),

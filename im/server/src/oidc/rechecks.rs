@@ -59,9 +59,6 @@ pub(super) struct Rechecker {
 impl Rechecker {
     /// Keeps the token of a login, or that it has brought none.
     pub(super) async fn begin(&self, user: &UserId, token: Option<&str>) -> Result<(), Error> {
-        if !self.chat.shared.log.level().has(Rule::OidcRechecks) {
-            return Ok(());
-        }
         let sealed_token = token.map(|token| self.seal(user, token)).transpose()?;
         self.submit(user, RecheckStep::Begin { sealed_token }).await
     }

@@ -17,7 +17,6 @@ use proto::{
         ChatAction, ChatCommand, Credential, DeviceId, Platform, Profile, UserId,
         command::AccountAction, limit::NAME_BYTES_MAX,
     },
-    level::Rule,
 };
 use state_chat::ChatRows;
 use state_chat_services::oidc_bindings::{self, OidcBindings, OidcCommand, OidcSubject};
@@ -46,7 +45,7 @@ const START: Endpoint<Anonymous> = Endpoint::post(
     Anonymous::PUBLIC,
     "Starts a user's login at the identity provider.",
 )
-.errors(&[ErrorCode::UnsupportedRequest, ErrorCode::ProviderFailed, ErrorCode::FeatureNotYet]);
+.errors(&[ErrorCode::UnsupportedRequest, ErrorCode::ProviderFailed]);
 const FINISH: Endpoint<Anonymous> = Endpoint::post(
     "/v1/sessions/oidc/finish",
     Anonymous::proof_in_handler("the ticket, and the provider's code"),
@@ -60,7 +59,6 @@ const FINISH: Endpoint<Anonymous> = Endpoint::post(
     ErrorCode::ChatNotPermitted,
     ErrorCode::AccountDisabled,
     ErrorCode::CallbackRefused,
-    ErrorCode::FeatureNotYet,
 ]);
 const BINDING: Endpoint<ChatCaller> = Endpoint::get(
     "/v1/accounts/{user}/oidc",
@@ -250,15 +248,8 @@ async fn binding(
     Ok(ProtoJson(pb::OidcBinding { issuer, subject, provider, since, has_password }))
 }
 
-/// The provider, if a login there can be finished.
 fn provider(logins: &OidcLogins) -> Result<&Provider, Error> {
-    let provider = logins.provider.as_deref();
-    let provider = provider.ok_or(Error::Unsupported("chat.oidc is not configured"))?;
-    if !logins.chat.shared.log.level().has(Rule::ChatOidc) {
-        let message = format!("chat.oidc needs feature level {}", Rule::ChatOidc.level());
-        return Err(NodeError::new(ErrorCode::FeatureNotYet, message).into());
-    }
-    Ok(provider)
+    logins.provider.as_deref().ok_or(Error::Unsupported("chat.oidc is not configured"))
 }
 
 /// Counts a request that causes others to the provider.

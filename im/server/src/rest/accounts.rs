@@ -23,7 +23,6 @@ use proto::{
         id::UserId,
         query::{PageOf, QueryKind},
     },
-    level::Rule,
 };
 use tokio::time::Instant;
 
@@ -167,7 +166,7 @@ async fn account(chat: &Chat, sign_up: pb::SignUp) -> Result<NewAccount, Error> 
     let rules = requests::read_rules(&sign_up.rules.unwrap_or_default())?;
     let credential = match (sign_up.password.is_empty(), sign_up.password_hash.trim()) {
         (true, "") => Credential::External,
-        (true, hash) => imported_credential(chat, hash)?,
+        (true, hash) => imported_credential(hash)?,
         (false, "") => {
             Credential::Password(chat.hasher.hash(sign_up.password, chat.mint.bytes()).await?)
         }
@@ -176,9 +175,7 @@ async fn account(chat: &Chat, sign_up: pb::SignUp) -> Result<NewAccount, Error> 
     Ok(NewAccount { user, credential, profile, rules })
 }
 
-fn imported_credential(chat: &Chat, hash: &str) -> Result<Credential, Error> {
-    // Nodes of a lower level could not check it.
-    chat.shared.log.require_rule_for("passwordHash", Rule::PasswordImport)?;
+fn imported_credential(hash: &str) -> Result<Credential, Error> {
     PasswordHash::parse(hash).map_err(|error| Error::field("passwordHash", error))?;
     Ok(Credential::Password(hash.to_owned()))
 }
@@ -322,7 +319,7 @@ async fn set_state(
     request: ApiRequest<ChatCaller, ProtoJson<pb::StateSet>>,
 ) -> Result<Decided, Error> {
     let fields = &request.fields;
-    // ProtoJSON writes `{}` for false, and released programs enable an account by that.
+    // ProtoJSON writes `{}` for false, so that enables an account.
     let is_named = fields.is_empty() || fields.values().any(|value| !value.is_null());
     let set = request.required_body()?;
     if !is_named {

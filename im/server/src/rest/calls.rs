@@ -17,7 +17,6 @@ use proto::{
         self, ChatReply, ConversationId, MessageOptions, Sequence, UserId,
         command::{Actor, Send},
     },
-    level::Rule,
 };
 use state_chat::ChatRows;
 use state_chat_services::chat_invitations::{
@@ -244,11 +243,7 @@ async fn enter(
         Actor::User { session, .. } => session,
         Actor::Backend { .. } => None,
     };
-    let command = if chat.shared.log.level().has(Rule::ChatCallRights) {
-        ChatInvitationCommand::CallByLogin { command, user: user.clone(), login }
-    } else {
-        ChatInvitationCommand::Call(command)
-    };
+    let command = ChatInvitationCommand::CallByLogin { command, user: user.clone(), login };
     let call = submit(chat, &repetition.command(ChatInvitationCommand::Once, command)).await?;
     let token = room_token(chat, &call, user).await?;
     // A logout from here on ends the token, and one since the request began would not.

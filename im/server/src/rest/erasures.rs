@@ -33,7 +33,7 @@ const DELETE_ACCOUNT: Endpoint<ChatCaller> = Endpoint::delete(
 .names_in_path()
 .query(&["erase"])
 .errors(&[ErrorCode::AccountNotFound, ErrorCode::ChatNotPermitted])
-// Generated clients know the response by its released name.
+// This schema names the response's type in generated clients.
 .returns(Content::Message(<pb::Done as pb::Json>::NAME));
 const LIST: Endpoint<ChatCaller> =
     Endpoint::get("/v1/erasures", ChatCaller::BACKEND, "Lists the erasures of people, by user.")
@@ -93,7 +93,7 @@ async fn delete_account(
         request.caller.check_may_manage(&user)?;
     }
     let erase = value_of_erase(request.parts.uri.query())?;
-    // Programs that are older than erasure may send any field, but never name `erase`.
+    // As elsewhere, unknown fields are ignored, unless the request may mean an erasure.
     if let Some(name) = request.fields.keys().find(|name| erase.is_some() || is_typo(name, "erase"))
     {
         let cause = "a deletion takes no fields; its only option is erase, in the query";
@@ -116,7 +116,7 @@ async fn delete_account(
 }
 
 fn value_of_erase(query: Option<&str>) -> Result<Option<bool>, Error> {
-    // Programs that are older than erasure may add parameters of their own.
+    // As elsewhere, unknown parameters are ignored, unless the request may mean an erasure.
     if query_of(query, &["erase"])?.is_empty() {
         return Ok(None);
     }

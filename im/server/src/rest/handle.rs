@@ -206,7 +206,6 @@ async fn ask(
     let review =
         action.iter().fold(review, |it, action| it.for_action(action, caller.provenance()));
     let viewer = caller.user.clone();
-    let level = chat.shared.log.level();
     let response = match (action, ask) {
         (None, None) => None,
         (Some(action), None) => {
@@ -214,13 +213,11 @@ async fn ask(
                 chat.change_reviewed(ChatCommand { actor: caller.actor(), action }, review).await?;
             Some(output::reply(reply, &subject))
         }
-        (None, Some(kind)) => {
-            output::answer(&*chat.query(Query { viewer, kind }).await?, &subject, level)
-        }
+        (None, Some(kind)) => output::answer(&*chat.query(Query { viewer, kind }).await?, &subject),
         (Some(action), Some(kind)) => {
             let reply =
                 chat.change_reviewed(ChatCommand { actor: caller.actor(), action }, review).await?;
-            output::completed(&*chat.query(Query { viewer, kind }).await?, &reply, &subject, level)
+            output::completed(&*chat.query(Query { viewer, kind }).await?, &reply, &subject)
         }
     };
     json(caller.links(chat).add_to(response.ok_or(Error::Internal)?))

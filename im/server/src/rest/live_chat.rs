@@ -23,7 +23,6 @@ use proto::{
         Answer, ChatAction, ChatCommand, ChatReply, LiveChatAction, LiveChatId, LiveChatLease,
         Query, Restriction, query::QueryKind,
     },
-    level::Rule,
     time::LogTime,
 };
 use state_streams::chat_moderation::{
@@ -195,7 +194,7 @@ async fn restrict(
     let held = change(&chat, &name, LiveChatAction::Restrict(restriction)).await?;
     held.ok_or(Error::NotFound)?;
 
-    if guest && !lasts.is_zero() && chat.shared.log.level().has(Rule::BannedGuestNames) {
+    if guest && !lasts.is_zero() {
         let guest = GuestName { identity: who, name: guest_name };
         // The mute or ban holds either way, and the list then has only the identity.
         if let Err(error) = name_guest(&chat, room_of(&name)?, guest).await {
@@ -257,7 +256,6 @@ async fn pin(
 ) -> Result<Decided, Error> {
     let asked = request.required_body()?;
     let room = room_of(&name)?;
-    chat.shared.log.require_rule(Rule::LivePins)?;
 
     match (asked.content, asked.at) {
         (Some(content), 0) if asked.who.is_empty() => {
@@ -351,10 +349,8 @@ async fn delete_messages(
     let content = Deletion { who: who.clone(), guest, at }.to_content();
     announce(&chat, &room, pb::Priority::High, content).await?;
 
-    if chat.shared.log.level().has(Rule::LivePins) {
-        let unpin = ChatModerationCommand::UnpinDeleted { room, sender: Sender { who, guest }, at };
-        chat.shared.submit::<ChatModeration>(&unpin).await?;
-    }
+    let unpin = ChatModerationCommand::UnpinDeleted { room, sender: Sender { who, guest }, at };
+    chat.shared.submit::<ChatModeration>(&unpin).await?;
     Ok(decided(decision))
 }
 

@@ -29,7 +29,7 @@ mod sessions;
 mod settings;
 
 use platform_http::{Error, endpoint::Endpoints};
-use proto::{level::Rule, store::View};
+use proto::store::View;
 
 pub use self::caller::ChatCaller;
 use crate::{Chat, socket};
@@ -57,14 +57,12 @@ pub fn endpoints() -> Endpoints<Chat> {
     parts.into_iter().fold(Endpoints::default(), Endpoints::merge).describe(socket::OPEN)
 }
 
-/// Reads what any node has acknowledged, in a cluster that has [`Rule::ChatCalls`]. No capability
-/// that reads through here is older.
+/// Reads what any node has acknowledged.
 async fn read<T: Send + 'static>(
     chat: &Chat,
     look: impl FnOnce(&dyn View) -> T + Send + 'static,
 ) -> Result<T, Error> {
     let log = &chat.shared.log;
     log.linearizable().await?;
-    log.require_rule(Rule::ChatCalls)?;
     Ok(log.read(look).await?)
 }

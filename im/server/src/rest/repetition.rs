@@ -1,7 +1,7 @@
 //! The header `Idempotency-Key`, by which a repeated request takes effect once.
 //!
 //! A node remembers its responses for some minutes. The cluster remembers the requests that are
-//! made in a user's name, with [`Rule::RequestGuards`].
+//! made in a user's name.
 
 use axum::http::request::Parts;
 use bytes::Bytes;
@@ -11,7 +11,7 @@ use platform_http::{
     rest::{encode, idempotency_key},
 };
 use platform_protojson::{ProtoJson, pb};
-use proto::{im::command::RequestKey, level::Rule};
+use proto::im::command::RequestKey;
 use serde_json::{Map, Value};
 use state_chat::KeyedRequest;
 use tokio::time::Instant;
@@ -42,8 +42,7 @@ impl<'a> Repetition<'a> {
         let (method, path) = (parts.method.as_str(), parts.uri.path());
         let digest = idempotency::name(&[method.as_bytes(), path.as_bytes(), body]);
 
-        let has_guards = chat.shared.log.level().has(Rule::RequestGuards);
-        let request = key.filter(|_| has_guards).zip(caller.user.as_ref()).map(|(key, user)| {
+        let request = key.zip(caller.user.as_ref()).map(|(key, user)| {
             let digest = digest.first_chunk().copied().unwrap_or_default();
             let request = RequestKey { key: idempotency::key(&key), digest };
             KeyedRequest { user: user.clone(), request }

@@ -25,7 +25,6 @@ use proto::{
         query::QueryKind,
         reject::Reject,
     },
-    level::Rule,
     time::LogTime,
 };
 use state_chat::ChatRows;
@@ -100,9 +99,7 @@ async fn log_in(
             let cause = "a back end's token logs anybody in; to check a password, send no token";
             return Err(Error::field("password", cause));
         }
-        if chat.shared.log.level().has(Rule::Endings) {
-            provenance.clone_from(backend.provenance());
-        }
+        provenance.clone_from(backend.provenance());
     } else {
         let network = network_of(request.address());
         let hash =

@@ -89,7 +89,7 @@ async fn admit(
     let (is_resumed, user_name) = (resumed.is_some(), user.user.clone());
     let (resume_buffer, socket, missed) = match resumed {
         Some((resume_buffer, socket, missed)) => {
-            resume_buffer.set_link_makers(chat.link_makers(&provenance));
+            resume_buffer.set_link_makers(provenance.clone());
             (resume_buffer, socket, missed)
         }
         None => {
@@ -97,7 +97,7 @@ async fn admit(
             let id = u128::from_be_bytes(chat.mint.bytes());
             let mut resume_buffer = ResumeBuffer::new(id, owner, frame_socket.codec);
             resume_buffer.shows_attachments = connect.shows_attachments;
-            resume_buffer.set_link_makers(chat.link_makers(&provenance));
+            resume_buffer.set_link_makers(provenance.clone());
             let (resume_buffer, socket) = begin_session(chat, resume_buffer).await?;
             (resume_buffer, socket, Vec::new())
         }

@@ -209,8 +209,8 @@ fn a_deletion_that_is_not_understood_or_not_allowed_deletes_nothing() {
 
         pupil.get("/v1/account").ok().await;
         assert_eq!(pupil.delete("/v1/accounts/pupil?erase=false").ok().await, json!({}));
-        let as_released = json!({ "reason": "moved away" });
-        node.backend().request("DELETE", "/v1/accounts/parent?trace=7", as_released).ok().await;
+        let unknown_field = json!({ "reason": "moved away" });
+        node.backend().request("DELETE", "/v1/accounts/parent?trace=7", unknown_field).ok().await;
         assert_eq!(node.backend().get("/v1/erasures").ok().await, json!({}));
     });
 }

@@ -31,7 +31,7 @@ fn a_request_with_a_key_takes_effect_once_on_any_node() {
         }
         let elsewhere = ChatSocket::open(&nodes[1].user("ada")).await;
         let connect = json!({ "token": nodes[1].user("ada").token(), "device": "laptop" });
-        assert!(number(&elsewhere.ok(json!({ "connect": connect })).await["featureLevel"]) >= 5);
+        assert!(number(&elsewhere.ok(json!({ "connect": connect })).await["featureLevel"]) >= 6);
 
         for request in [
             json!({ "groupCreate": { "name": "once", "members": ["bob", "nobody"] } }),

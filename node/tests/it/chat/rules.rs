@@ -1,4 +1,4 @@
-//! The rules of new groups, and changes in binary frames, in which older clients leave out zeros.
+//! The rules of new groups, and changes in binary frames, in which some clients leave out zeros.
 
 use futures_util::{SinkExt as _, StreamExt as _};
 use im_core::wire::pb;

@@ -462,14 +462,3 @@ fn a_bound_account_gets_no_password_stays_out_when_disabled_and_is_exported_and_
         assert_eq!((&again["tokens"]["user"], &again["created"]), (&json!("ada2"), &json!(true)));
     });
 }
-
-#[test]
-fn no_provider_is_offered_below_level_5() {
-    simulate(async |world| {
-        let provider = Provider::start().await;
-        let mut config = admitting(&provider, json!({ "everybody": true }));
-        config["level_max"] = 4.into();
-        let node = world.node(config).await;
-        assert_eq!(node.anonymous().get(PATH).ok().await, json!({}));
-    });
-}

@@ -1,7 +1,7 @@
 //! The dry run of an import.
 //!
-//! It has a route of its own, because an older node would ignore a flag, and import. It takes all
-//! kinds of rows at once, because messages can only be judged with their accounts and their group.
+//! It takes all kinds of rows at once, because messages can only be judged with their accounts and
+//! their group.
 
 use axum::extract::State;
 use im_core::requests;

@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 use im_core::wire::pb;
 use platform_http::Error;
 use proto::{
-    error::{ErrorCode, NodeError},
     im::{
         ConversationId,
         command::{ChatAction, HistoryRow},
@@ -17,7 +16,6 @@ use proto::{
         id::{ClientKey, Sequence},
         limit::IMPORT_EXTRAS_MAX,
     },
-    level::Rule,
     time::LogTime,
 };
 
@@ -33,12 +31,11 @@ pub(super) async fn import_messages(
     body: &mut ImportBody,
 ) -> Result<Vec<pb::ImportedRow>, Error> {
     let now = importer.chat.shared.clock.now();
-    let has_history = importer.chat.shared.log.level().has(Rule::HistoryImport);
     let stand_ins = message_row::stand_ins(body.unread("messages"), now);
     let Rows { rows, ignored } = body.take::<pb::MessageImport>("messages")?;
     let has_times = rows.iter().flatten().any(|row| row.at > 0);
-    let reader = RowReader { now, has_times, has_history };
-    let action = |rows| action(conversation, rows, has_history);
+    let reader = RowReader { now, has_times };
+    let action = |rows| ChatAction::ImportHistory { conversation: conversation.clone(), rows };
 
     let mut progress = Progress::default();
     for (row, stand_in) in rows.into_iter().zip(stand_ins) {
@@ -53,8 +50,8 @@ pub(super) async fn import_messages(
         });
         match (read, stand_in) {
             (Ok((row, note)), _) => progress.wait(row, Remark::Note(note)),
-            (Err(error), Some(row)) if has_history => progress.wait(row, Remark::Fault(error)),
-            (Err(error), _) => progress.results.push(Some(refused(&error))),
+            (Err(error), Some(row)) => progress.wait(row, Remark::Fault(error)),
+            (Err(error), None) => progress.results.push(Some(refused(&error))),
         }
     }
     let results = importer.in_batches(progress.take_waiting(), action).await?;
@@ -64,57 +61,33 @@ pub(super) async fn import_messages(
     Ok(with_ignored(results.collect(), &ignored))
 }
 
-fn action(conversation: &ConversationId, rows: Vec<HistoryRow>, has_history: bool) -> ChatAction {
-    let conversation = conversation.clone();
-    if has_history {
-        return ChatAction::ImportHistory { conversation, rows };
-    }
-    let messages = rows.into_iter().filter_map(|row| match row {
-        HistoryRow::Message(message, _) => Some(*message),
-        HistoryRow::Unreadable { .. } => None,
-    });
-    ChatAction::ImportMessages { conversation, messages: messages.collect() }
-}
-
 /// What reading a row depends on.
 struct RowReader {
     now: LogTime,
     has_times: bool,
-    has_history: bool,
 }
 
 impl RowReader {
     /// The row with its references, and what of it was left out.
-    fn read(&self, mut row: pb::MessageImport, progress: &Progress) -> Row<(HistoryRow, String)> {
+    fn read(&self, row: pb::MessageImport, progress: &Progress) -> Row<(HistoryRow, String)> {
         let quoted = Reference::to_quoted(&row);
         let root = Reference::to_root(&row);
-        let mut notes = Vec::new();
-        if !self.has_history {
-            let needs = format!("feature level {}", Rule::HistoryImport.level());
-            if root.is_some() || !row.earlier_forms.is_empty() || !row.reacted_by.is_empty() {
-                let message = format!("threads, earlierForms and reactedBy need {needs}");
-                return Err(NodeError::new(ErrorCode::FeatureNotYet, message).into());
-            }
-            // Older nodes ignore these two, which exported messages have.
-            if std::mem::take(&mut row.edited_at) > 0 || row.pinned {
-                notes.push(format!("editedAt and pinned were left out: they need {needs}"));
-            }
-        }
-
         let (mut message, extras) = message_row::read(row, self.has_times, self.now)?;
         if let Some(root) = root {
             let field = root.field("threadCmid", "options.thread");
             let seq = progress.seq_of(root).map_err(|cause| Error::field(field, cause))?;
             message.options.thread = Some(seq);
         }
+
+        let mut note = String::new();
         if let Some(quoted) = quoted {
             let field = quoted.field("replyToCmid", "replyTo");
             match progress.seq_of(quoted) {
                 Ok(seq) => message.options.reply_to = Some(seq),
-                Err(cause) => notes.push(format!("{field} was left out: {cause}")),
+                Err(cause) => note = format!("{field} was left out: {cause}"),
             }
         }
-        Ok((HistoryRow::Message(Box::new(message), extras), notes.join("; ")))
+        Ok((HistoryRow::Message(Box::new(message), extras), note))
     }
 }
 

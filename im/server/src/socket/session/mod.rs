@@ -40,7 +40,7 @@ use std::{pin::pin, sync::Arc, time::Duration};
 use futures_util::{FutureExt as _, StreamExt as _, stream::FuturesUnordered};
 use platform_http::rate_limit::SocketPermit;
 use platform_log::EndingWatch;
-use proto::{error::ErrorCode, level::Rule, time::LogTime};
+use proto::{error::ErrorCode, time::LogTime};
 use rand::RngExt as _;
 use tokio::time::{Instant, sleep_until, timeout};
 
@@ -347,13 +347,9 @@ impl ChatConnection {
         // The guard holds the conditions of a late or repeated request: its key and its `as_of`.
         let guard = FrameGuard::read(&key, as_of)?;
         let request = parse_request(&self.chat, &self.resume_buffer, self.opened_at, guard, body)?;
-        let NodeRequest { change: Some(mut change), then: None, subject } = request else {
+        let NodeRequest { change: Some(change), then: None, subject } = request else {
             return Err(Error::Internal);
         };
-        if !self.chat.shared.log.level().has(Rule::RequestGuards) {
-            // Nodes of older programs could not read a guarded command.
-            change.action = change.action.split_guard().1;
-        }
 
         let in_flight = || InFlight::new(&self.resume_buffer, (self.socket, rid), subject);
         self.chat.change_now(change, in_flight)
@@ -439,12 +435,6 @@ impl ChatConnection {
                 | Body::Search(_),
             ) => {
                 pulls.take(now, limits.pulls_per_second, limits.pulls_burst).map_err(limited)?;
-            }
-            // Without the rule, this request costs a log entry for each conversation.
-            Some(Body::DeliveredMany(_))
-                if !self.chat.shared.log.level().has(Rule::BulkReceipts) =>
-            {
-                sends.take(now, limits.sends_per_second, limits.sends_burst).map_err(limited)?;
             }
             _ => {}
         }
@@ -546,7 +536,7 @@ impl ChatConnection {
         }
 
         self.chat.check_access(&user).await?;
-        self.resume_buffer.set_link_makers(self.chat.link_makers(&provenance));
+        self.resume_buffer.set_link_makers(provenance.clone());
         *self.makers = self.chat.shared.log.watch_ending(provenance);
         self.expires_at = expiry_of(&self.chat, Instant::now(), user.expires_at_s);
         Ok(())

@@ -151,18 +151,13 @@ async fn complete(
     subject: &str,
     links: &Links,
 ) -> Result<ServerBody, Error> {
-    let level = chat.shared.log.level();
     let response = match pending {
-        PendingReply::Question(answer) => {
-            output::answer(&*chat.answer(answer).await?, subject, level)
-        }
+        PendingReply::Question(answer) => output::answer(&*chat.answer(answer).await?, subject),
         PendingReply::Change(reply) => {
             let reply = chat.reply(reply).await?;
             match then {
                 None => Some(output::reply(reply, subject)),
-                Some(query) => {
-                    output::completed(&*chat.query(query).await?, &reply, subject, level)
-                }
+                Some(query) => output::completed(&*chat.query(query).await?, &reply, subject),
             }
         }
     };

@@ -104,7 +104,7 @@ pub(super) async fn serve_presence(
             let status = set.status();
             let text = match (set.text, session.codec) {
                 (Some(text), _) => text,
-                // That is how clients of 0.3.0 and older send an empty text.
+                // A client whose schema lacks presence sends an empty text like this.
                 (None, Codec::Protobuf) => String::new(),
                 (None, Codec::Json) => chat.hub(|hub| hub.presence_text(name)),
             };
