@@ -7,10 +7,7 @@ use platform_http::{
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
 use platform_protojson::{ProtoJson, pb};
-use proto::{
-    error::{ErrorCode, NodeError},
-    level::Rule,
-};
+use proto::error::{ErrorCode, NodeError};
 use serde_json::json;
 use state_chat_effects::callbacks::{self, CallbackCommand, SubscriptionId};
 
@@ -70,7 +67,6 @@ async fn show(
     State(callbacks): State<Callbacks>,
     _: ApiRequest<ChatCaller>,
 ) -> Result<ProtoJson<pb::CallbackStatus>, Error> {
-    callbacks.context.log.require_rule(Rule::Callbacks)?;
     let Callbacks { service, context, .. } = &callbacks;
     Ok(ProtoJson(status::of_cluster(service, &context.log, &context.mesh).await?))
 }
@@ -80,7 +76,6 @@ async fn test_before(
     PathParameters(name): PathParameters<String>,
     _: ApiRequest<ChatCaller>,
 ) -> Result<ProtoJson<pb::CallbackCall>, Error> {
-    callbacks.context.log.require_rule(Rule::Callbacks)?;
     let call = callbacks.service.before.test(&name, test(json!({}))).await;
     call.map(ProtoJson).ok_or_else(|| unknown("this node has no before-callback", &name))
 }
@@ -90,7 +85,6 @@ async fn test_after(
     PathParameters(name): PathParameters<String>,
     _: ApiRequest<ChatCaller>,
 ) -> Result<ProtoJson<pb::CallbackCall>, Error> {
-    callbacks.context.log.require_rule(Rule::Callbacks)?;
     let call = callbacks.service.after.test(&name, test(json!({ "events": [] }))).await;
     call.map(ProtoJson).ok_or_else(|| unknown("this node has no after-callback", &name))
 }
@@ -100,7 +94,6 @@ async fn resume(
     PathParameters(name): PathParameters<String>,
     _: ApiRequest<ChatCaller>,
 ) -> Result<ProtoJson<pb::Done>, Error> {
-    callbacks.context.log.require_rule(Rule::Callbacks)?;
     change(&callbacks, &name, |id| CallbackCommand::SetPaused(id, false)).await
 }
 
@@ -109,7 +102,6 @@ async fn discard(
     PathParameters(name): PathParameters<String>,
     _: ApiRequest<ChatCaller>,
 ) -> Result<ProtoJson<pb::Done>, Error> {
-    callbacks.context.log.require_rule(Rule::Callbacks)?;
     change(&callbacks, &name, CallbackCommand::Unsubscribe).await
 }
 

@@ -36,7 +36,7 @@ mod telemetry;
 mod text;
 mod voice;
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use axum::extract::FromRef;
 use im_server::{Chat, ServiceContext};
@@ -44,9 +44,9 @@ use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use platform_http::{Error, rest::Endpoints};
 use platform_log::jobs::Runner;
-use proto::{error::ErrorCode, im::UserId, level::Rule, store::View};
+use proto::{error::ErrorCode, im::UserId, store::View};
 use serde_json::{Value, json};
-use state_chat_services::sms::{Channel, Digest, Dispatch, Output, SmsCommand, phones};
+use state_chat_services::sms::{Digest, Dispatch, Output, SmsCommand, phones};
 use state_machine::jobs::Jobs;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -58,6 +58,9 @@ pub use self::{
     text::{TextError, render},
 };
 use self::{dispatch::DispatchWorker, keys::Keys, setup::Setup};
+
+/// The pause between attempts to catch up while the cluster has no leader.
+const CATCH_UP_RETRY_AFTER: Duration = Duration::from_secs(1);
 
 /// The service on one node. Cheap to clone.
 #[derive(Clone)]
@@ -150,9 +153,19 @@ impl Sms {
     async fn read_stored_secret(&self) {
         if let Ok(stored @ Some(_)) = self.context.log.read(phones::stored_secret).await {
             let mut sources = self.sources.lock();
-            sources.stored_secret = stored;
-            self.apply(&sources);
+            if sources.stored_secret != stored {
+                sources.stored_secret = stored;
+                self.apply(&sources);
+            }
         }
+    }
+
+    /// Reads that secret again when this node has caught up. A node that joins starts without rows.
+    async fn confirm_stored_secret(&self) {
+        while self.context.log.linearizable().await.is_err() {
+            tokio::time::sleep(CATCH_UP_RETRY_AFTER).await;
+        }
+        self.read_stored_secret().await;
     }
 
     fn apply(&self, sources: &SetupSources) {
@@ -175,14 +188,15 @@ impl Sms {
         }
         self.read_stored_secret().await;
         let runner = Runner::start(&self.context.log, Arc::new(DispatchWorker(self.clone())));
-        let work = async { tokio::join!(self.keep_job(), telemetry::run(&self)) };
+        let work = async {
+            tokio::join!(self.confirm_stored_secret(), self.keep_job(), telemetry::run(&self))
+        };
         self.stopping.run_until_cancelled(work).await;
         runner.stop().await;
     }
 
     async fn until_configured(&self) {
         let _ = self.setup.subscribe().wait_for(|setup| setup.is_some()).await;
-        self.context.log.until_rule(Rule::Sms).await;
     }
 
     /// Real carriers are bound before anything is sent: they may have receipts and replies.
@@ -202,26 +216,7 @@ impl Sms {
 
     /// The setup, for a request that needs one.
     fn setup(&self) -> Result<Arc<Setup>, Error> {
-        self.check_level()?;
         Ok(self.current_setup().ok_or(ErrorCode::SmsNotConfigured)?)
-    }
-
-    fn check_level(&self) -> Result<(), Error> {
-        let has_level = self.context.log.level().has(Rule::Sms);
-        if has_level { Ok(()) } else { Err(ErrorCode::FeatureNotYet.into()) }
-    }
-
-    /// Whether every node knows calls. An older one must never find one in the queue.
-    fn knows_calls(&self) -> bool {
-        self.context.log.level().has(Rule::VoiceMessages)
-    }
-
-    /// Refuses a call, or its template, until every node knows calls.
-    fn check_channel(&self, channel: Channel) -> Result<(), Error> {
-        if channel != Channel::Sms {
-            self.context.log.require_rule_for("a voice message", Rule::VoiceMessages)?;
-        }
-        Ok(())
     }
 
     async fn submit(&self, command: &SmsCommand) -> Result<Output, Error> {
@@ -233,7 +228,6 @@ impl Sms {
         &self,
         look: impl FnOnce(&dyn View) -> T + Send + 'static,
     ) -> Result<T, Error> {
-        self.check_level()?;
         self.context.log.linearizable().await?;
         Ok(self.context.log.read(look).await?)
     }

@@ -23,7 +23,6 @@ before(async () => {
   const cluster = await Cluster.start(3, () => ({ env }));
   shared.closing.push(() => cluster.close());
   const [node] = cluster.all;
-  await until("the level of push", () => act(node, "", "GET", "/push"));
   await enrollAll(node, ["ada", "bob", ...MEMBERS]);
   await registerAll(node, MEMBERS, () => services.apns.target());
   Object.assign(shared, { cluster, apns: services.apns, bobs: await register(node, "bob", "phone", services.apns.target()) });

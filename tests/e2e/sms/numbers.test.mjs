@@ -1,20 +1,18 @@
-// Phones whose numbers have several spellings, and the rows that level 3 stored under one of them.
+// Phones whose numbers have several spellings, and the rows that are stored under one of them.
 
 import { strict as assert } from "node:assert";
 import { after } from "node:test";
 
-import { stoa } from "../../harness/cluster.mjs";
 import { scenario, stage } from "../../harness/scenario.mjs";
 import { SMS_SECRET, admin, attempt, codeIn, logInByCode, messagesTo, requestCode, smsSection } from "../../harness/sms.mjs";
 import { startSmsc } from "../../harness/sms/smsc.mjs";
-import { until } from "../../harness/wait.mjs";
 
-/** Numbers as they are typed at level 3, where SMS go, and the ids that commit 5882bd6 gives their opt-outs. */
+/** Numbers as they are typed, where SMS go, and the ids of their opt-outs, which stored rows depend on. */
 const STORED = {
   argentine: { typed: "11 2345-6789", e164: "+5491123456789", id: "fa90213740ad924dd79f1fe2b3645f73" },
   brazilian: { typed: "+55 11 8765-4321", e164: "+5511987654321", id: "2bab2589450fc538174a438230c3f655" },
 };
-/** What that commit makes of `39 312 345 6789` in Italy. */
+/** How old rows spell `39 312 345 6789` in Italy. */
 const DOUBLED = "+39393123456789";
 
 let smsc;
@@ -23,7 +21,7 @@ const shared = stage({
     smsc = await startSmsc();
     const keys = { secret: SMS_SECRET, countries: ["*"], default_country: "AR", repeat_after_s: 0, carriers: [smsc.carrier("only")] };
     const codes = { resend_after_s: 0, number_per_hour: 20, number_per_day: 20 };
-    return { config: `behind_proxy = true\nchat.sign_up = true\n${smsSection({ ...keys, codes })}`, env: { STOA_LEVEL_MAX: "3" } };
+    return { config: `behind_proxy = true\nchat.sign_up = true\n${smsSection({ ...keys, codes })}` };
   },
 });
 after(() => smsc.close());
@@ -39,21 +37,13 @@ async function logIn(e164, typed, { user } = {}) {
 const optOutsOf = async (number) => (await admin(shared.node, "GET", `/sms/opt-outs?number=${number}`)).optOuts ?? [];
 const refusalOf = async (to) => (await attempt(shared.node, "POST", "/sms/test", { to })).body.name;
 
-scenario("accounts and opt-outs of level 3 hold for every spelling after the upgrade", shared, async () => {
+scenario("accounts and opt-outs hold for every spelling", shared, async () => {
   const { node } = shared;
   for (const [user, { typed, e164, id }] of Object.entries(STORED)) {
     await logIn(e164, typed, { user });
     assert.equal((await admin(node, "POST", "/sms/opt-outs", { number: typed })).id, id);
   }
   await admin(node, "POST", "/sms/opt-outs", { number: DOUBLED });
-
-  await node.end("SIGTERM");
-  node.env = { ...node.env, STOA_LEVEL_MAX: undefined };
-  await node.spawn();
-  await until("level 4", async () => {
-    await stoa("cluster", "level", "raise", "--url", node.http);
-    return /level (\d+) of \1:/.test(await stoa("cluster", "status", "--url", node.http));
-  });
 
   for (const [user, { typed, e164, id }] of Object.entries(STORED)) {
     for (const number of [typed, e164]) {

@@ -3,10 +3,10 @@
 use serde_json::{Value, json};
 
 use super::{
-    Carrier, OPTED_OUT, PHONE_NUMBER_TAKEN, RESEND_AFTER, config, enter_code, error_code,
+    Carrier, OPTED_OUT, PHONE_NUMBER_TAKEN, RESEND_AFTER, enter_code, error_code,
     node_with_carrier, opt_outs_of, request_code, send_test, visitor,
 };
-use crate::harness::{Node, pass, simulate, until};
+use crate::harness::{Node, pass, simulate};
 
 fn in_argentina() -> Value {
     json!({ "countries": ["*"], "default_country": "AR" })
@@ -31,21 +31,12 @@ impl Phone<'_> {
 }
 
 #[test]
-fn a_number_stored_at_level_3_is_taken_in_every_spelling_and_its_owner_can_give_it_up() {
+fn a_number_is_taken_in_every_spelling_and_its_owner_can_give_it_up() {
     simulate(async |world| {
-        let carrier = Carrier::of_texts("only").await;
-        let mut old_config = config(&[&carrier], in_argentina());
-        old_config["level_max"] = 3.into();
-        let node = world.node(old_config).await;
+        let (node, carrier) = node_with_carrier(world, in_argentina()).await;
         let e164 = "+5491123456789";
         let phone = Phone { node: &node, carrier: &carrier, e164 };
         phone.log_in("11 2345-6789", "11 2345-6789", "first").await;
-        assert_eq!(knows_calls(&node).await, None);
-
-        node.write_config(config(&[&carrier], in_argentina()));
-        node.restart().await;
-        node.operator().post("/v1/level/raise", Value::Null).ok().await;
-        until("level 4", async || knows_calls(&node).await).await;
 
         node.enroll(["other"]).await;
         let bind = node.backend().put("/v1/phone?as=other", json!({ "number": e164 }));
@@ -61,12 +52,6 @@ fn a_number_stored_at_level_3_is_taken_in_every_spelling_and_its_owner_can_give_
 
         assert_eq!(phone.log_in(e164, e164, "next").await["user"], "next");
     });
-}
-
-/// `Some` from level 4 on, which a spoken template needs.
-async fn knows_calls(node: &Node) -> Option<()> {
-    let spoken = json!({ "kind": "notice", "channel": "voice", "text": "A note." });
-    (node.backend().put("/v1/sms/templates/spoken", spoken).await.status == 200).then_some(())
 }
 
 #[test]

@@ -8,7 +8,6 @@ use std::{collections::BTreeMap, time::Duration};
 
 use conditions::Condition;
 use platform_log::LogClient;
-use proto::level::Rule;
 use state_chat_effects::callbacks::{self, CallbackCommand, Callbacks, Terms};
 use tokio::time::{Instant, sleep};
 
@@ -37,15 +36,11 @@ struct Subscriber<'a> {
 
 pub(super) async fn run(receivers: Receivers) {
     let log = &receivers.client.log;
-    log.until_rule(Rule::Callbacks).await;
     let mut reloads = receivers.addresses.subscribe();
     let mut subscriber = Subscriber { log, stated: BTreeMap::new(), removed: BTreeMap::new() };
     loop {
-        let mut wanted: Vec<Terms> =
+        let wanted: Vec<Terms> =
             reloads.borrow_and_update().iter().map(|one| one.terms.clone()).collect();
-        // The terms are stated again when the level is raised.
-        let level = log.level();
-        wanted.iter_mut().for_each(|terms| terms.kinds.retain(|kind| kind.level() <= level));
 
         subscriber.unsubscribe_others(&wanted).await;
         let pause = if subscriber.subscribe(wanted).await { CHECK_EVERY } else { REFUSED_PAUSE };

@@ -13,7 +13,7 @@ use platform_http::{
     endpoint::{Endpoint, Endpoints},
 };
 use platform_protojson::pb;
-use proto::{error::ErrorCode, im::UserId, level::Rule, store::View};
+use proto::{error::ErrorCode, im::UserId, store::View};
 use serde_json::{Value, json};
 use state_chat_services::push::{self, Kind};
 
@@ -131,7 +131,6 @@ async fn read<T: Send + 'static>(
 ) -> Result<T, Error> {
     let log = &service.context.log;
     log.linearizable().await?;
-    log.require_rule(Rule::Push)?;
     Ok(log.read(look).await?)
 }
 

@@ -261,9 +261,6 @@ async fn put<L: Listed>(
     let known = id.clone();
     let present = sms.read(move |rows| catalog::get(rows, L::CATALOG, &known)).await?;
     let change = L::read(&id, &request, present)?;
-    if let Edit::Put { spec: Spec { usage: Usage::Voice { .. }, .. }, .. } = &change {
-        sms.check_channel(Channel::Voice)?;
-    }
     edit(&sms, L::CATALOG, &id, change).await?;
     get(&sms, id).await
 }

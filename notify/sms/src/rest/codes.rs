@@ -83,7 +83,7 @@ async fn info(State(sms): State<Sms>, _: ApiRequest<Anonymous, Unread>) -> Answe
             .map(|code| format!("+{code}"))
             .unwrap_or_default(),
         dev: setup.is_dev(),
-        voice: sms.knows_calls() && setup.can_call() && setup.voice.calls_on_request,
+        voice: setup.can_call() && setup.voice.calls_on_request,
     }))
 }
 
@@ -104,7 +104,6 @@ async fn request_code(
         name => named("purpose", name)?,
     };
     let channel = read_channel(&asked.channel)?;
-    sms.check_channel(channel.unwrap_or_default())?;
     if channel == Some(Channel::Voice) && !setup.voice.calls_on_request {
         return Err(
             NodeError::new(ErrorCode::SmsNotConfigured, "codes by call are disabled").into()
@@ -113,7 +112,7 @@ async fn request_code(
 
     let network = limited_network(&sms, &mut request.parts).await?;
     let (to, requester) = addressee(&sms, &setup, &mut request.parts, purpose, &asked).await?;
-    let may_call = sms.knows_calls() && setup.can_call();
+    let may_call = setup.can_call();
     let order =
         CodeOrder { purpose, channel, may_call, to, requester, network, language: asked.language };
 

@@ -17,8 +17,8 @@ use proto::{
 };
 use serde::{Deserialize, Serialize};
 use state_chat_services::sms::{
-    Attempt, Category, Channel, Digest, Kind, Message, MessageId, Output, SmsCommand, Status,
-    calls, messages,
+    Attempt, Category, Digest, Kind, Message, MessageId, Output, SmsCommand, Status, calls,
+    messages,
     queue::{BATCH_MAX, Batch},
 };
 
@@ -137,7 +137,6 @@ async fn draft(sms: &Sms, asked: &pb::SmsSend) -> Result<Draft, Error> {
         return Err(Error::field("at", "this is more than 7 days ahead"));
     }
     let channel = read_channel(&asked.channel)?;
-    sms.check_channel(channel.unwrap_or_default())?;
 
     let mut draft = of_template(sms, asked, &asked.template).await?;
     if channel.is_some_and(|channel| channel != draft.category.channel) {
@@ -158,7 +157,6 @@ async fn fallback(
     if asked.fallback_template.is_empty() {
         return Ok(None);
     }
-    sms.check_channel(Channel::Voice)?;
     if !setup.can_call() {
         return Err(NodeError::new(ErrorCode::SmsNotConfigured, "no carrier makes calls").into());
     }
@@ -271,7 +269,6 @@ async fn test(
     }
     let channel =
         read_channel(&channel)?.or_else(|| route.map(|route| route.channel)).unwrap_or_default();
-    sms.check_channel(channel)?;
 
     let text = if text.is_empty() { "This is a test of Stoa.".to_owned() } else { text };
     let mut draft = Draft::plain(Category { kind: Kind::Notice, channel }, text);

@@ -92,8 +92,7 @@ pub(super) async fn account_number(sms: &Sms, text: &str) -> Result<PhoneNumber,
         return Ok(typed);
     }
 
-    let level = sms.context.log.level();
-    sms.read(move |rows| stored_number::of_account(rows, level, &setup.keys, &typed)).await
+    sms.read(move |rows| stored_number::of_account(rows, &setup.keys, &typed)).await
 }
 
 pub(super) async fn phone_of(sms: &Sms, user: &UserId) -> Result<Option<Phone>, Error> {

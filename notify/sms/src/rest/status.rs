@@ -43,7 +43,6 @@ pub(super) fn endpoints() -> Endpoints<Sms> {
 }
 
 async fn status(State(sms): State<Sms>, _: ApiRequest<ChatCaller>) -> Answer<pb::SmsStatus> {
-    sms.check_level()?;
     let Some(setup) = sms.current_setup() else { return Ok(ProtoJson(pb::SmsStatus::default())) };
     let (log, enabled) = (&sms.context.log, setup.countries.as_ref());
     let names = enabled.map(|countries| countries.iter().map(ToString::to_string).collect());
