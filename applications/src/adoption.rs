@@ -136,3 +136,45 @@ fn crossing_in_page(
     }
     page.rows.pop().map_or(ControlFlow::Break(None), |(last, _)| ControlFlow::Continue(last))
 }
+
+#[cfg(test)]
+mod tests {
+    use proto::{
+        id::ApplicationName,
+        level::Level,
+        store::{Batch, Memory},
+        time::LogTime,
+    };
+    use state_machine::{
+        Machine, Registration, Registry,
+        application_table::ApplicationTerms,
+        applications::{ApplicationCommand, Applications},
+    };
+
+    use super::name_in_use;
+
+    static DOMAINS: Registry = &[Registration::of::<Applications>()];
+
+    #[test]
+    fn the_name_of_an_application_that_an_old_log_has_forgotten_stays_in_use() {
+        let shop = ApplicationName::from("shop");
+        let removed = ApplicationTerms { is_removed: true, ..ApplicationTerms::default() };
+        let mut machine = Machine::new(DOMAINS);
+        let mut rows = Memory::default();
+
+        for command in [
+            ApplicationCommand::Add(shop.clone(), ApplicationTerms::default()),
+            ApplicationCommand::Update(shop.clone(), removed),
+            ApplicationCommand::Forget(shop.clone()),
+        ] {
+            let command = state_machine::encode::<Applications>(&command).unwrap();
+            let mut changes = Batch::new();
+            machine.apply(&rows, LogTime(1), Level::RELEASE_0_4, &command, &mut changes).unwrap();
+            rows.write(changes);
+        }
+
+        let found = name_in_use(&rows, machine.state(), &shop);
+        assert_eq!(found, Some(("forgotten application", "shop".to_owned())));
+        assert_eq!(name_in_use(&rows, machine.state(), &"blog".into()), None);
+    }
+}

@@ -9,13 +9,9 @@ use platform_auth::{KeyGrant, KeyOwner, KeySettings};
 use proto::{
     application::{Limit, NAME_BYTES_MAX},
     id::ApplicationName,
-    level::Level,
 };
 use serde::{Deserialize, Serialize};
-use state_machine::{
-    application_limits::level_of, application_table::ApplicationTerms,
-    applications::APPLICATIONS_MAX,
-};
+use state_machine::{application_table::ApplicationTerms, applications::APPLICATIONS_MAX};
 
 /// All sections, by name.
 pub type ApplicationSections = BTreeMap<String, ApplicationConfig>;
@@ -65,7 +61,7 @@ struct ApplicationLimits {
     viewer_bytes_a_month: Option<u64>,
     /// Its chat messages in a calendar month.
     messages_a_month: Option<u64>,
-    /// The bytes played from its library in a calendar month, from feature level 6 on.
+    /// The bytes played from its library in a calendar month.
     played_bytes_a_month: Option<u64>,
 }
 
@@ -92,8 +88,8 @@ impl ApplicationConfig {
         self.keys.as_deref().unwrap_or_default()
     }
 
-    /// What a cluster of this level keeps of it. A newer limit must not hold up the others.
-    pub(crate) fn terms(&self, level: Level) -> ApplicationTerms {
+    /// The part of the section that the cluster stores.
+    pub(crate) fn terms(&self) -> ApplicationTerms {
         let own = &self.limits;
         let limits = [
             (Limit::Participants, own.participants),
@@ -108,10 +104,9 @@ impl ApplicationConfig {
             (Limit::Messages, own.messages_a_month),
             (Limit::PlayedBytes, own.played_bytes_a_month),
         ];
-        let limits = limits.into_iter().filter(|(limit, _)| level_of(*limit) <= level);
         ApplicationTerms {
             keys: self.keys().iter().cloned().collect(),
-            limits: limits.filter_map(|(limit, most)| Some((limit, most?))).collect(),
+            limits: limits.into_iter().filter_map(|(limit, most)| Some((limit, most?))).collect(),
             allows_sign_up: self.sign_up,
             sub_app_id: self.sub_app_id,
             is_removed: false,

@@ -1,8 +1,8 @@
 //! All that a node signs and seals with. Pure.
 //!
 //! Before the cluster has a vault, everything is *derived* from the API keys in the files that are
-//! outside the applications, as release 0.4.0 does it. With a vault, new tokens and links come from
-//! the seeds, and depend on no key but their maker. Derived secrets then only verify:
+//! outside the applications. With a vault, new tokens and links come from the seeds, and depend on
+//! no key but their maker. Derived secrets then only verify:
 //!
 //! | derived from | accepted |
 //! |---|---|
@@ -406,5 +406,26 @@ fn secrets(mut all: impl Iterator<Item = Secret>) -> Secrets {
 impl std::fmt::Debug for Keyring {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Keyring(..)")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::Keyring;
+
+    #[test]
+    fn what_the_only_key_has_sealed_opens_although_another_was_added_before_the_vault_was_made() {
+        let mut keys = BTreeMap::from([("main".to_owned(), "the first secret".to_owned())]);
+        let sealer = Keyring::of_files(&keys).sealing_secrets().current;
+        let sealed = sealer.seal("asset", b"content key").unwrap();
+
+        keys.insert("ops".to_owned(), "the second secret".to_owned());
+        let restarted = Keyring::of_files(&keys);
+        assert_eq!(restarted.sealing_secrets().open("asset", &sealed), None);
+
+        let keyring = Keyring { earlier_api_secrets: keys.into_iter().collect(), ..restarted };
+        assert_eq!(keyring.sealing_secrets().open("asset", &sealed).unwrap(), b"content key");
     }
 }

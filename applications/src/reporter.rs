@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use platform_log::LogClient;
-use proto::{id::StreamName, level::Rule};
+use proto::id::StreamName;
 use state_machine::usage::{Tally, Usage, UsageCommand};
 use tokio::time::timeout;
 use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
@@ -80,11 +80,6 @@ async fn report_until(log: &LogClient, stop: &CancellationToken) {
 
 async fn report(log: &LogClient) {
     let Tally { minutes, active_users } = log.take_usage();
-    // Usage begins with the level.
-    if !log.level().has(Rule::Usage) {
-        return;
-    }
-
     let mut minutes = minutes.into_iter();
     let mut active_users = active_users.into_iter();
     while minutes.len() + active_users.len() > 0 {

@@ -9,9 +9,7 @@ use std::{
 };
 
 use platform_log::LogClient;
-use proto::{
-    error::NodeError, id::ApplicationName, level::Rule, recorded_file::RecordedFile, store::View,
-};
+use proto::{error::NodeError, id::ApplicationName, recorded_file::RecordedFile, store::View};
 use state_chat_effects::files::{self, Position};
 use state_library::library;
 use state_machine::{
@@ -50,7 +48,7 @@ pub(crate) async fn run(log: LogClient) {
     let mut ticks = log.ticks(MEASURE_EVERY);
     loop {
         ticks.tick().await;
-        if !log.is_leader() || !log.level().has(Rule::Usage) {
+        if !log.is_leader() {
             continue;
         }
 

@@ -26,9 +26,7 @@ pub(crate) fn of_applications(
             None => {
                 let cause = match conflicts.get(name) {
                     Some(conflict) => format!("{conflict}. Then reload"),
-                    None => {
-                        "it needs feature level 5, and this node in step with a leader".to_owned()
-                    }
+                    None => "this node is not in step with a leader yet".to_owned(),
                 };
                 format!("is pending, and its keys are refused: {cause}.")
             }

@@ -19,7 +19,6 @@ use platform_log::{CatchUpFollower, LogClient};
 use proto::{
     error::{ErrorCode, NodeError},
     id::ApplicationName,
-    level::Rule,
     time::LogTime,
 };
 use state_machine::{
@@ -235,9 +234,8 @@ impl Registrar {
     /// The key of the vault.
     ///
     /// # Errors
-    /// The feature level is too low, the vault is not made yet, or this node is locked.
+    /// The vault is not made yet, or this node is locked.
     pub(crate) fn master(&self) -> Result<MasterKey, NodeError> {
-        self.0.log.require_rule(Rule::StoredKeys)?;
         self.refresh();
 
         let state = self.0.log.state();

@@ -146,7 +146,7 @@ impl Registrar {
 
     async fn submit_due(&self) {
         let log = &self.0.log;
-        if !log.level().has(Rule::Applications) || !log.has_leader() {
+        if !log.has_leader() {
             return;
         }
         for command in self.due_applications() {
@@ -157,8 +157,7 @@ impl Registrar {
         }
 
         // The state of a node that joins or returns lacks the vault, or has an old report.
-        if log.level().has(Rule::StoredKeys)
-            && self.due_of_keys().is_some()
+        if self.due_of_keys().is_some()
             && timeout(REGISTER_WITHIN, log.linearizable()).await.is_ok_and(|done| done.is_ok())
             && let Some(command) = self.due_of_keys()
         {
@@ -276,7 +275,7 @@ impl Registrar {
         exact_to: Duration,
     ) -> bool {
         let log = &self.0.log;
-        if !log.level().has(Rule::StoredKeys) || !log.has_leader() {
+        if !log.has_leader() {
             return false;
         }
         let Ok(stored) = log.read(api_key_table::last_uses).await else { return false };
@@ -348,9 +347,7 @@ impl Registrar {
         });
         let mut commands: Vec<ApplicationCommand> = new
             .filter(|(name, _)| !conflicts.contains_key(*name))
-            .map(|(name, section)| {
-                ApplicationCommand::Add(name.as_str().into(), section.terms(self.0.log.level()))
-            })
+            .map(|(name, section)| ApplicationCommand::Add(name.as_str().into(), section.terms()))
             .collect();
 
         for application in known.all().filter(|_| self.0.log.is_leader()) {
@@ -360,7 +357,7 @@ impl Registrar {
             }
             let stored = &application.terms;
             let mut terms = match files.sections.get(application.name.as_str()) {
-                Some(section) => section.terms(self.0.log.level()),
+                Some(section) => section.terms(),
                 None => {
                     ApplicationTerms { is_removed: true, allows_sign_up: false, ..stored.clone() }
                 }

@@ -11,13 +11,11 @@ use proto::{
     application::Limit,
     error::{ErrorCode, NodeError},
     id::ApplicationName,
-    level::Rule,
     store::View,
 };
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value};
-use state_library::library;
 use state_machine::{
     application_limits::metered_use,
     application_table::Application,
@@ -27,7 +25,6 @@ use state_machine::{
     usage_table::{self, Meter, Period},
 };
 use state_streams::stream_sessions::{self, Session, SessionState};
-use state_telephony::trunks;
 
 use super::{Customers, READER, fields::Fields, keys::ApiKey, visible};
 use crate::{
@@ -258,13 +255,8 @@ async fn delete(
         Some("false") | None => false,
         Some(_) => return Err(Error::field("erase", "it must be true or false")),
     };
-    if erases {
-        log.require_rule_for("erase", Rule::ApplicationStates)?;
-    } else if !log.level().has(Rule::ApplicationStates) {
-        return forget(&customers, name).await;
-    }
 
-    // A program of an earlier release expects this route to delete no data.
+    // Data is deleted only on explicit request.
     let (state, application) = (log.state(), name.clone());
     let is_living = state
         .applications
@@ -282,24 +274,6 @@ async fn delete(
     }
 
     customers.submit::<Applications>(&ApplicationCommand::Delete(name)).await?;
-    Ok(NoContent)
-}
-
-/// What a cluster does below `Rule::ApplicationStates`: the application's names become ordinary.
-async fn forget(customers: &Customers, name: ApplicationName) -> Result<NoContent, Error> {
-    let log = &customers.api.log;
-    // A new application of its name would inherit its library.
-    let of_application = name.library();
-    if !log.read(move |rows| library::usage(rows, &of_application)).await?.is_empty() {
-        let message = "its library still has assets; delete them first";
-        return Err(NodeError::new(ErrorCode::PreconditionFailed, message).into());
-    }
-    if log.read(trunks::entries).await?.iter().any(|entry| name.owns(&entry.id)) {
-        let message = "it still has SIP trunks or dispatch rules; delete them first";
-        return Err(NodeError::new(ErrorCode::PreconditionFailed, message).into());
-    }
-
-    customers.submit::<Applications>(&ApplicationCommand::Forget(name)).await?;
     Ok(NoContent)
 }
 

@@ -12,7 +12,6 @@ use platform_http::{
 use proto::{
     error::{ErrorCode, NodeError},
     id::ApplicationName,
-    level::Rule,
     time::LogTime,
 };
 use schemars::JsonSchema;
@@ -249,7 +248,6 @@ async fn revoke(
     PathParameters(name): PathParameters<String>,
     request: ApiRequest<ApiCaller>,
 ) -> Result<Reply<Json<Revocation>>, Error> {
-    customers.api.log.require_rule(Rule::StoredKeys)?;
     let key = customers.key(&name).await?;
     customers.check_may_leave_files(&name)?;
     let files = customers.registrar.files();

@@ -14,7 +14,6 @@ use platform_http::{
 use proto::{
     error::{ErrorCode, NodeError},
     id::ApplicationName,
-    level::Rule,
 };
 use state_machine::{application_table::ApplicationTable, usage_table};
 
@@ -57,7 +56,6 @@ async fn usage(
     let accept = request.parts.headers.get(ACCEPT);
     let accepts_csv = accept.is_some_and(|types| types.as_bytes().starts_with(b"text/csv"));
     let query = UsageQuery::parse(&request.query()?, accepts_csv, api.log.log_time())?;
-    api.log.require_rule(Rule::Usage)?;
 
     let mut report = UsageReport { rows: Vec::new() };
     let state = api.log.state();

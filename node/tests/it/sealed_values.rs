@@ -55,13 +55,13 @@ fn the_encryption_of_assets_outlasts_every_change_of_the_secrets() {
 }
 
 #[test]
-fn what_the_only_key_has_sealed_opens_although_another_was_added_before_the_vault_was_made() {
+fn what_the_only_key_has_sealed_opens_after_another_is_added() {
     simulate(async |world| {
-        let node = world.node(json!({ "level_max": 5 })).await;
+        let node = world.node(json!({})).await;
         let asset = encrypted_asset(&node).await;
 
         let keys = json!({ "ops": secret_of("key-of-ops") });
-        restart_with(&node, json!({ "keys": keys, "cluster": { "level_after_h": 0 } })).await;
+        restart_with(&node, json!({ "keys": keys })).await;
         assert_eq!(scheme_of(&node, &asset).await, "aes128");
     });
 }
@@ -97,7 +97,7 @@ fn the_password_of_a_trunk_outlasts_a_change_of_the_telephones_secret() {
         };
         let node = world.node(with_telephone("first")).await;
         let backend = node.anonymous().with_claims(json!({ "sip": { "admin": true } }));
-        let trunk = json!({ "authUsername": "carrier", "authPassword": "a long password" });
+        let trunk = json!({ "authUsername": "carrier", "authPassword": "k3Zq8Lw0-carrier" });
         let made = backend.twirp("SIP/CreateSIPInboundTrunk", json!({ "trunk": trunk })).ok().await;
 
         restart_with(&node, with_telephone("second")).await;

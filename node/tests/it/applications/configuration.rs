@@ -1,4 +1,4 @@
-//! The sections of applications: their faults, sign-up, adopting, removing and forgetting.
+//! The sections of applications: their faults, sign-up, adopting, removing and deleting.
 
 use serde_json::{Value, json};
 
@@ -93,15 +93,13 @@ fn a_prefix_that_is_in_use_is_taken_over_only_with_adopt() {
 }
 
 #[test]
-fn at_level_5_a_key_that_leaves_its_section_stays_confined_until_the_application_is_forgotten() {
+fn at_level_6_a_key_that_leaves_its_section_stays_confined() {
     simulate(async |world| {
         let mut config = two_applications();
-        config["level_max"] = 5.into();
+        config["level_max"] = 6.into();
         let node = world.node(config.clone()).await;
         let [ada, _] = node.enroll(["ada", "shop--bob"]).await;
         let backend = SHOP.backend(&node);
-        let forget = || node.operator().delete("/v1/applications/shop");
-        assert_eq!(forget().refused().await.1, 4005);
 
         config["keys"]["key-of-heir"] = secret_of("key-of-heir").into();
         config["applications"]["shop"]["keys"] = json!(["key-of-heir"]);
@@ -116,16 +114,6 @@ fn at_level_5_a_key_that_leaves_its_section_stays_confined_until_the_application
         let list = node.operator().get("/v1/applications").ok().await;
         let states = table(&list["applications"], &["name", "removed"]);
         assert_eq!(states, json!([["blog", false], ["shop", true]]));
-
-        let asset = backend.post("/v1/assets", json!({ "name": "talk" })).ok().await;
-        assert_eq!(forget().refused().await.1, 4005, "nobody could reach its library afterwards");
-        backend.delete(&format!("/v1/assets/{}", asset["id"].as_str().unwrap())).ok().await;
-
-        forget().ok().await;
-        pass(SECOND).await;
-        assert_eq!(backend.get("/v1/accounts").await.status, 401, "its key is not declared");
-        ada.get("/v1/friends/shop--bob").ok().await;
-        assert_eq!(forget().refused().await, (404, 1013));
     });
 }
 
@@ -321,24 +309,6 @@ fn a_key_that_is_left_without_its_section_changes_no_secret() {
         follower.restart().await;
         until_warned(&follower, "key-of-shop stays confined").await;
         log_in_across().await;
-    });
-}
-
-#[test]
-fn at_level_5_the_name_of_a_forgotten_application_is_taken_again_only_with_adopt() {
-    simulate(async |world| {
-        let mut config = two_applications();
-        config["level_max"] = 5.into();
-        let node = world.node(config.clone()).await;
-        until_shop_is_served(&node).await;
-        node.reload(json!({ "level_max": 5 })).await;
-        node.operator().delete("/v1/applications/shop").ok().await;
-        node.restart().await;
-
-        assert_invalid(&node, config.clone(), "the forgotten application \"shop\"").await;
-        config["applications"]["shop"]["adopt"] = true.into();
-        node.reload(config).await;
-        until_shop_is_served(&node).await;
     });
 }
 

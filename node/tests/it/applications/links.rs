@@ -181,35 +181,40 @@ fn a_connected_viewer_is_ended_with_the_maker_of_its_link_and_with_no_other() {
 }
 
 #[test]
-fn a_link_from_before_the_upgrade_lasts_while_its_key_does() {
+fn a_link_from_before_the_vault_lasts_while_its_key_does() {
     simulate(async |world| {
         skip_to_today().await;
-        let node = world.node(json!({ "level_max": 5 })).await;
-        let released = Links::fetch(&owner(&node), "show").await;
+        let node = world.node(json!({})).await;
+        pass(10 * SECOND).await;
+
+        // A cluster without a vault derives the key of its links from its API keys.
         let keys = format!("live play\n{API_KEY}: {API_SECRET}\n");
         let key =
             hex::encode(aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, keys.as_bytes()));
-        let until_s = released.answer["expiresAt"].as_str().unwrap().parse().unwrap();
+        let present = Links::fetch(&owner(&node), "show").await;
+        let until_s = present.answer["expiresAt"].as_str().unwrap().parse().unwrap();
         let signature = url_signing::sign(&key, "show", until_s);
-        assert!(released.answer["watchUrl"].as_str().unwrap().contains(&signature));
 
-        node.write_config(json!({ "cluster": { "level_after_h": 0 } }));
-        node.restart().await;
-        pass(10 * SECOND).await;
         let (other, _) = with_other_key(&node);
         node.write_config(json!({ "keys": { "key-of-heir": other["keys"]["key-of-heir"] } }));
         node.restart().await;
-        assert!(released.plays(&node).await, "an added key and a restart end nothing");
+        assert!(plays(&node, "show", &signature).await, "an added key and a restart end nothing");
 
         let path = format!("/v1/keys/{API_KEY}");
         node.operator().patch(&path, json!({ "grants": ["all"] })).ok().await;
-        assert!(released.plays(&node).await, "nor does storing the key");
+        assert!(plays(&node, "show", &signature).await, "nor does storing the key");
 
         node.operator().delete(&path).ok().await;
-        assert!(!released.plays(&node).await, "whoever has the key can derive such links");
+        assert!(
+            !plays(&node, "show", &signature).await,
+            "whoever has the key can derive such links"
+        );
         node.write_config(json!({}));
         node.restart().await;
-        assert!(!released.plays(&node).await, "also where it is the only key of the files");
+        assert!(
+            !plays(&node, "show", &signature).await,
+            "also where it is the only key of the files"
+        );
     });
 }
 
