@@ -40,7 +40,7 @@ use media_playback::Playback;
 use platform_auth::Reloadable;
 use platform_http::{ApiState, Error, Provenance, endpoint::Endpoints, rate_limit::RequestLimits};
 use platform_log::LogClient;
-use proto::{error::ErrorCode, level::Rule};
+use proto::error::ErrorCode;
 use serde::{Deserialize, Serialize};
 pub use state_calls::owned_rooms::OwnerPolicy;
 use state_calls::owned_rooms::{LinkCode, OwnedRoomCommand, OwnedRoomOutput, OwnedRooms};
@@ -142,7 +142,7 @@ impl Meetings {
         provenance: &Provenance,
         mut command: OwnedRoomCommand,
     ) -> Result<OwnedRoomOutput, Error> {
-        if !provenance.is_empty() && self.log().level().has(Rule::Endings) {
+        if !provenance.is_empty() {
             let spare = LinkCode::from_random(rand::random());
             command = OwnedRoomCommand::WithSpareCode(spare, Box::new(command));
         }

@@ -156,10 +156,6 @@ const MODERATOR: &[(&str, Grants)] = &[
     ("RoomService/RemoveParticipant", EVERY_ROOM),
 ];
 
-/// Refused to every role: the target would go on getting a user's messages after the operator has
-/// left.
-pub(crate) const REGISTER_PUSH_TARGET: &str = "PUT /v1/push/targets/{device}";
-
 /// Whether a request would do something that others take for a user's own doing. Reading and ending
 /// logins use `as` only to name the account.
 pub(crate) fn acts_in_users_name(action: &str, query: Option<&str>) -> bool {

@@ -50,7 +50,6 @@ const SET_UP: Endpoint<Anonymous> = Endpoint::post(
     ErrorCode::TokenForged,
     ErrorCode::PasswordWeak,
     ErrorCode::FieldLength,
-    ErrorCode::FeatureNotYet,
 ]);
 
 pub(crate) fn endpoints() -> Endpoints<Shared> {

@@ -38,7 +38,7 @@ pub use self::{
     first_operator::{SETUP_LINK_LIFETIME, setup_secret},
     titles::{TitleKind, TitleLookup},
 };
-use self::{audit_log::AuditRecorder, oidc::RoleRules};
+use self::{audit_log::AuditRecorder, config::OidcConfig};
 
 /// The service on one node. Cheap to clone.
 #[derive(Clone)]
@@ -56,8 +56,9 @@ struct Parts {
     /// Attempts to sign in.
     attempts: RequestLimits,
     provider: Option<Provider>,
-    role_rules: Reloadable<RoleRules>,
-    /// The task that brings stored roles down to `role_rules`.
+    /// The configuration that gives the roles.
+    oidc: Reloadable<OidcConfig>,
+    /// The task that brings stored roles down to what `oidc` allows.
     demoting: Mutex<Option<AbortHandle>>,
     recorder: Arc<AuditRecorder>,
     title_of: TitleLookup,
@@ -88,7 +89,6 @@ impl OperatorService {
         title_of: TitleLookup,
     ) -> Result<Self, reqwest::Error> {
         let provider = config.oidc.registration().map(Provider::new).transpose()?;
-        let role_rules = RoleRules { config: config.oidc.clone(), since: api.log.log_time() };
 
         let service = Self(Shared(Arc::new(Parts {
             api: api.clone(),
@@ -96,7 +96,7 @@ impl OperatorService {
             hasher: Hasher::new(1),
             attempts: RequestLimits::default(),
             provider,
-            role_rules: Reloadable::new(role_rules),
+            oidc: Reloadable::new(config.oidc.clone()),
             demoting: Mutex::default(),
             recorder: AuditRecorder::start(api.log.clone(), config.audit_log_retention()),
             title_of,
@@ -107,9 +107,8 @@ impl OperatorService {
 
     /// Takes who has which role from a new configuration, if that is for the same provider.
     pub fn reload(&self, config: &OperatorsConfig) {
-        if config.oidc.issuer == self.0.role_rules.get().config.issuer {
-            let since = self.0.api.log.log_time();
-            self.0.role_rules.set(RoleRules { config: config.oidc.clone(), since });
+        if config.oidc.issuer == self.0.oidc.get().issuer {
+            self.0.oidc.set(config.oidc.clone());
             self.demote_outdated();
         }
     }

@@ -13,10 +13,7 @@ use platform_auth::{
 use platform_http::{
     Error, LowerRole, Maker, Provenance, client_address, handoff::Origin, rate_limit::network_of,
 };
-use proto::{
-    error::{ErrorCode, NodeError},
-    level::Rule,
-};
+use proto::error::{ErrorCode, NodeError};
 use state_operators::{audit_log::ActorKind, operators::Role};
 
 use crate::{
@@ -123,11 +120,6 @@ fn admit(
     signed_in: SignedIn,
     rights_since_s: u64,
 ) -> Result<(), Error> {
-    if action == access::REGISTER_PUSH_TARGET && !shared.api.log.level().has(Rule::Endings) {
-        let message = "no role may do this, since it would outlast the operator; use an API key";
-        return Err(NodeError::new(ErrorCode::RoleMissing, message).into());
-    }
-
     let role = signed_in.operator.role;
     let (needed, grants) = access::needs_of(action);
     if role < needed {

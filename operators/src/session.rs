@@ -5,12 +5,12 @@ use axum::http::request::Parts;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use platform_http::Error;
 use platform_protojson::pb;
-use proto::{error::ErrorCode, level::Rule, time::LogTime};
+use proto::{error::ErrorCode, time::LogTime};
 use state_operators::operators::{
     self, Credential, Operator, OperatorCommand, ProviderClaims, Role, SessionDigest, SignIn,
 };
 
-use crate::{AuditNote, Shared, accounts, audit_log};
+use crate::{AuditNote, Shared, accounts, audit_log, oidc::allowed_role};
 
 /// What the tokens of sessions begin with. The operator's name, a dot and the secret follow.
 pub(crate) const TOKEN_PREFIX: &str = "stoa_op_";
@@ -46,7 +46,7 @@ pub(crate) async fn begin(
     let digest = sha256(&secret);
     let (role, claims) = vouched.unzip();
     let sign_in = SignIn { name, credential, role, digest, lifetime: shared.session_lifetime };
-    let command = match claims.filter(|_| shared.api.log.level().has(Rule::ProviderClaims)) {
+    let command = match claims {
         Some(claims) => OperatorCommand::SignInAtProvider(sign_in, claims),
         None => OperatorCommand::SignIn(sign_in),
     };
@@ -72,10 +72,10 @@ pub(crate) async fn find(shared: &Shared, token: &str) -> Result<(SignedIn, u64)
     let rights_since_s = log.state().operators.rights_since_s(&name);
     let rights_since_s = rights_since_s.ok_or(ErrorCode::OperatorSessionEnded)?;
 
-    let rules = shared.role_rules.get();
+    let config = shared.oidc.get();
     let read = log.read(move |rows| {
         let operator = operators::find(rows, &name);
-        operator.filter(|operator| rules.role_of(rows, operator) >= Some(operator.role))
+        operator.filter(|operator| allowed_role(&config, rows, operator) >= Some(operator.role))
     });
     let operator = read.await?;
 

@@ -148,13 +148,13 @@ async fn finish_oidc(
     let ticket =
         Ticket::presented(Purpose::Operator, &finish.ticket, &finish.redirect_url, &finish.state)?;
     let now_s = shared.api.clock.now().as_secs();
-    let rules = shared.role_rules.get();
+    let config = shared.oidc.get();
     let redeemed = provider(&shared)?.redeem(&ticket, &finish.code, now_s).await?;
-    let person = Person::redeemed(redeemed, &rules.config)?;
+    let person = Person::redeemed(redeemed, &config)?;
     let name = stored_name(&person.name);
     AuditNote::set_actor(&request.parts.extensions, audit_log::anonymous_actor(name.clone()));
 
-    if person.has_withheld_groups && rules.config.groups.highest(|_| true) > person.role {
+    if person.has_withheld_groups && config.groups.highest(|_| true) > person.role {
         check_needs_no_groups(&shared, &person).await?;
     }
     let Some(role) = person.role else {

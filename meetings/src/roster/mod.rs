@@ -26,7 +26,7 @@ use platform_http::{
     ApiState, Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
-use proto::{error::ErrorCode, im::UserId, level::Rule, store::View};
+use proto::{error::ErrorCode, im::UserId, store::View};
 use state_calls::rosters::Rosters;
 use tokio::sync::Mutex;
 
@@ -121,7 +121,6 @@ impl RosterService {
         }
 
         let log = self.meetings.log();
-        log.require_rule(Rule::RosterImport)?;
         let applications = log.state().applications.clone();
         let now = log.log_time();
         let plan = log.read(move |rows| {

@@ -12,7 +12,7 @@ use std::{
 use parking_lot::Mutex;
 use platform_http::rate_limit::RequestLimits;
 use platform_log::LogClient;
-use proto::{id::NodeId, level::Rule};
+use proto::id::NodeId;
 use state_operators::audit_log::{
     ActorKind, AuditActor, AuditCommand, AuditEntry, AuditLog, AuditOutcome, AuditPosition,
     AuditShare,
@@ -21,9 +21,6 @@ use tokio::{
     sync::Notify,
     time::{Instant, sleep, timeout},
 };
-
-/// The released target, which filters and searches of logs name.
-const LOG_TARGET: &str = "operators::trail::recorder";
 
 /// How long an entry waits for others. Longer loses more with a node that crashes; shorter costs
 /// more entries of the log.
@@ -84,14 +81,12 @@ impl AuditRecorder {
     }
 
     pub(crate) fn record(&self, owner: String, entry: AuditEntry) {
-        let is_off = self.retention.is_zero() || !self.log.level().has(Rule::AuditLog);
-        if is_off || self.is_reread(&entry) {
+        if self.retention.is_zero() || self.is_reread(&entry) {
             return;
         }
         if matches!(entry.actor.kind, ActorKind::Operator(_)) {
             // This line outlasts a crash before the batch.
             tracing::info!(
-                target: LOG_TARGET,
                 operator = entry.actor.name,
                 address = entry.address,
                 action = entry.action,
@@ -167,13 +162,7 @@ impl AuditRecorder {
             }
 
             let shares: Vec<AuditShare> = entries.iter().map(|(_, entry)| entry.share()).collect();
-            let retention = self.retention;
-            let command = if self.log.level().has(Rule::FairAuditLog) {
-                AuditCommand::AppendOwned { entries, retention }
-            } else {
-                let entries = entries.into_iter().map(|(_, entry)| entry).collect();
-                AuditCommand::Append { entries, retention }
-            };
+            let command = AuditCommand::AppendOwned { entries, retention: self.retention };
             let Ok(displaced) = self.log.submit::<AuditLog>(&command).await else { return };
             metrics::counter!("stoa_trail_entries_displaced_total").increment(displaced);
 

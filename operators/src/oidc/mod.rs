@@ -10,5 +10,5 @@ mod tests;
 
 pub(crate) use self::{
     person::Person,
-    roles::{RoleRules, demote, demote_outdated},
+    roles::{allowed_role, demote, demote_outdated},
 };

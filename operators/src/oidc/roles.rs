@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use platform_http::Error;
-use proto::{error::ErrorCode, level::Rule, store::View, time::LogTime};
+use proto::{error::ErrorCode, store::View};
 use state_operators::operators::{
     self, Credential, Operator, OperatorCommand, Operators, ProviderClaims, Role,
 };
@@ -13,35 +13,27 @@ use crate::{Shared, config::OidcConfig};
 /// The pause between attempts while the cluster has no majority.
 const RETRY_AFTER: Duration = Duration::from_secs(2);
 
-/// The configuration that gives the roles.
-pub(crate) struct RoleRules {
-    pub(crate) config: OidcConfig,
-    /// When this node read it.
-    pub(crate) since: LogTime,
-}
-
-impl RoleRules {
-    /// The role that an operator may still have.
-    pub(crate) fn role_of(&self, rows: &dyn View, operator: &Operator) -> Option<Role> {
-        let Credential::Provider { issuer, subject } = &operator.credential else {
-            return Some(operator.role);
-        };
-        if *issuer != self.config.issuer {
-            return None;
-        }
-        if let Some(claims) = operators::provider_claims(rows, &operator.name) {
-            return self.config.role_of(subject, &claims);
-        }
-
-        // Without `Rule::ProviderClaims` no claims are kept. A name with an @ was a verified
-        // address, and any group may have given the role.
-        if operator.signed_in_at > Some(self.since) {
-            return Some(operator.role);
-        }
-        let email = Some(operator.name.clone()).filter(|name| name.contains('@'));
-        let claims = ProviderClaims { email, ..ProviderClaims::default() };
-        self.config.role_of(subject, &claims).max(self.config.groups.highest(|_| true))
+/// The role that the configuration still allows an operator.
+pub(crate) fn allowed_role(
+    config: &OidcConfig,
+    rows: &dyn View,
+    operator: &Operator,
+) -> Option<Role> {
+    let Credential::Provider { issuer, subject } = &operator.credential else {
+        return Some(operator.role);
+    };
+    if *issuer != config.issuer {
+        return None;
     }
+    if let Some(claims) = operators::provider_claims(rows, &operator.name) {
+        return config.role_of(subject, &claims);
+    }
+
+    // An old row has no claims. A name with an @ was a verified address, and any group may have
+    // given the role.
+    let email = Some(operator.name.clone()).filter(|name| name.contains('@'));
+    let claims = ProviderClaims { email, ..ProviderClaims::default() };
+    config.role_of(subject, &claims).max(config.groups.highest(|_| true))
 }
 
 /// Demotes all whose role the configuration does not give, which also ends what they have derived.
@@ -76,10 +68,10 @@ async fn try_demote_outdated(shared: &Shared) -> Result<(), Error> {
 
 /// The operators who have more than they may, each with the role that it may have.
 async fn outdated(shared: &Shared) -> Result<Vec<(Operator, Option<Role>)>, Error> {
-    let rules = shared.role_rules.get();
+    let config = shared.oidc.get();
     let read = shared.api.log.read(move |rows| {
         let with_roles = operators::all(rows).into_iter().filter_map(|operator| {
-            let role = rules.role_of(rows, &operator);
+            let role = allowed_role(&config, rows, &operator);
             let has_anything = operator.role > Role::Viewer || !operator.sessions.is_empty();
             (has_anything && role < Some(operator.role)).then_some((operator, role))
         });
@@ -95,12 +87,8 @@ pub(crate) async fn demote(
     credential: Credential,
     role: Option<Role>,
 ) -> Result<bool, Error> {
-    let command = if shared.api.log.level().has(Rule::ProviderClaims) {
-        // Without a session the lowest role opens nothing, and the next sign-in sets the role.
-        OperatorCommand::Demote(credential, role.unwrap_or(Role::Viewer))
-    } else {
-        OperatorCommand::SignOutEverywhere(credential)
-    };
+    // Without a session the lowest role opens nothing, and the next sign-in sets the role.
+    let command = OperatorCommand::Demote(credential, role.unwrap_or(Role::Viewer));
     match shared.api.submit::<Operators>(&command).await {
         Ok(_) => Ok(true),
         Err(error) if error.code() == ErrorCode::NotFound => Ok(false),

@@ -1,6 +1,5 @@
 //! The stream keys of egress targets and ingresses as the log, rows and backups hold them: sealed
-//! under the secret of an API key. Those stored before `Rule::SealedStreamKeys` are in clear, and
-//! open as they are.
+//! under the secret of an API key. Old rows have them in clear, and those open as they are.
 //!
 //! An ingress also stores a digest of its key, by which it is recognised. So its encoder outlasts
 //! the API key; only showing the key needs that.

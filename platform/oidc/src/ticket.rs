@@ -73,7 +73,7 @@ impl Ticket {
             return Err(Error::field("redirectUrl", cause));
         }
 
-        // During an upgrade, a node of the last release may finish an operator's sign-in.
+        // Any node may finish a sign-in, so these texts must not change between releases.
         let prefix = match purpose {
             Purpose::Operator => "oidc",
             Purpose::Account => "account oidc",

@@ -6,7 +6,6 @@ use platform_http::{Caller, Error};
 use proto::{
     error::ErrorCode,
     id::{Identity, RoomName},
-    level::Rule,
     room::RoomSettings,
 };
 use rooms_agents::livekit::dispatch_spec;
@@ -29,8 +28,7 @@ pub(crate) async fn for_token(
     identity: &Identity,
 ) -> Result<(), Error> {
     let claim = caller.token.room_config.as_ref().and_then(|config| config.other.get("agents"));
-    // A cluster without agents ignores the claim, as its earlier programs do.
-    let Some(claim) = claim.filter(|_| shared.log.level().has(Rule::Agents)) else { return Ok(()) };
+    let Some(claim) = claim else { return Ok(()) };
     let listed = Option::<Vec<pb::RoomAgentDispatch>>::deserialize(claim);
     let listed = listed.map_err(|error| Error::field(CLAIM, error))?.unwrap_or_default();
     let specs = specs(CLAIM, listed)?;

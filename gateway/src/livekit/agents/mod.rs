@@ -16,7 +16,7 @@ use axum::{
 };
 use platform_auth::{AuthError, JOB_CLAIM, KeyGrant, KeySnapshot};
 use platform_http::{Caller, Error, Names, client_address::address, overloaded};
-use proto::{id::RoomName, level::Rule};
+use proto::id::RoomName;
 use rooms_agents::AgentService;
 use state_calls::agents::{Job, JobKey, Presence};
 use tokio::time::{Instant, timeout};
@@ -90,7 +90,6 @@ async fn admit(
     // A node that lags would not know the jobs that the worker brings along, and end them.
     let caught_up = timeout(shared.limits.answer_after_max, shared.log.linearizable()).await;
     caught_up.map_err(|_| overloaded())??;
-    shared.log.require_rule(Rule::Agents)?;
 
     let limit = shared.config.limits.frame_bytes_max;
     let upgrade = upgrade.max_message_size(limit).max_frame_size(limit);

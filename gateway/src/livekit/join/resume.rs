@@ -12,7 +12,6 @@ use axum::{
 use platform_http::{Error, rate_limit::SocketPermit};
 use proto::{
     id::{NodeId, ParticipantSid},
-    level::Rule,
     room::ParticipantState,
 };
 use rooms_signal::{
@@ -57,7 +56,7 @@ pub(super) async fn resume(
         if shared.draining() {
             return Err(Error::Draining);
         }
-        migrating = can_migrate(shared, &visit, &joined).then_some(joined);
+        migrating = can_migrate(&visit, &joined).then_some(joined);
     }
     let (shared, opening) = (shared.clone(), std::mem::take(&mut visit.attempt.opening));
     Ok(upgrade.on_upgrade(async move |socket| {
@@ -121,9 +120,8 @@ async fn forward(shared: &GatewayState, parts: &Parts, host: NodeId) -> Option<R
     (response.status() != StatusCode::SERVICE_UNAVAILABLE).then_some(response)
 }
 
-fn can_migrate(shared: &GatewayState, visit: &AuthorizedJoin, joined: &JoinedSession) -> bool {
-    let is_possible = shared.log.level().has(Rule::Migration)
-        && joined.participant.state == ParticipantState::Active
+fn can_migrate(visit: &AuthorizedJoin, joined: &JoinedSession) -> bool {
+    let is_possible = joined.participant.state == ParticipantState::Active
         && visit.attempt.single_pc
         && client::can_migrate(&visit.attempt.client);
     if !is_possible {

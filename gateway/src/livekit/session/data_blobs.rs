@@ -5,7 +5,6 @@ use platform_http::overloaded;
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,
-    level::Rule,
 };
 use rooms_signal::livekit::signal::{DataBlobAnswer, DataBlobRequest};
 use state_calls::data_blobs::{self, DataBlobCommand, DataBlobs, Requester};
@@ -51,10 +50,6 @@ async fn carry_out(
     if !shared.config.rooms.get().enable_data_blobs {
         let message = "data blobs are turned off by room.enable_data_blobs";
         return Err(NodeError::new(ErrorCode::NotPermitted, message));
-    }
-    if !shared.log.level().has(Rule::DataBlobs) {
-        let message = format!("data blobs need feature level {}", Rule::DataBlobs.level());
-        return Err(NodeError::new(ErrorCode::FeatureNotYet, message));
     }
 
     match request {

@@ -14,7 +14,6 @@ use prost::Message as _;
 use proto::{
     error::ErrorCode,
     id::{Identity, ParticipantSid, RoomName, TrackSid},
-    level::Rule,
     room::{Participant, model::NAME_BYTES_MAX},
 };
 use rooms_signal::{
@@ -149,9 +148,7 @@ impl Rpc<'_> {
 
     /// Whether a room that has closed may still admit its last guests, or guard a chat.
     fn has_admission(&self, room: &RoomName) -> bool {
-        let log = &self.api.shared.log;
-        log.level().has(Rule::DeleteClosedRoom)
-            && log.state().admissions.of(room).is_some_and(|own| own.room == *room)
+        self.api.shared.log.state().admissions.of(room).is_some_and(|own| own.room == *room)
     }
 
     async fn list_participants(&self, request: pb::ListParticipantsRequest) -> Outcome {

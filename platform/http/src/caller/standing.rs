@@ -10,7 +10,6 @@ use proto::{
     error::{ErrorCode, NodeError},
     grant::Permission,
     id::{EgressId, Identity, RoomName},
-    level::Rule,
     room::{Participant, command::TokenDates},
 };
 use state_machine::{
@@ -116,8 +115,7 @@ impl Authenticator {
         let Participant { identity, sid, joined_at, .. } = moved;
         // If they are gone, the removal may have come after the move.
         let is_there = state.rooms.participant(room, identity).is_some_and(|who| who.sid == *sid);
-        if !is_there || state.is_kept_out(room, identity) || !self.log.level().has(Rule::Standings)
-        {
+        if !is_there || state.is_kept_out(room, identity) {
             return None;
         }
 
@@ -167,10 +165,8 @@ impl Authenticator {
             return Err(Error::GrantMissing("roomAdmin"));
         }
 
-        // Without standings, nothing says who has been in the call, or belongs into which room.
-        let has_standings = self.log.level().has(Rule::Standings);
         let claim = |name| claims.token.other.get(name).and_then(|claim| claim.as_str());
-        if let Some(id) = claim(JOB_CLAIM).filter(|_| has_standings) {
+        if let Some(id) = claim(JOB_CLAIM) {
             let job = JobKey { room: room.clone(), id: id.to_owned() };
             if state.is_job_over(&job, identity, claim(SESSION_CLAIM), self.log.log_time()) {
                 return Err(AuthError::JobOver.into());
@@ -186,10 +182,7 @@ impl Authenticator {
         // Being in the call spares nobody the end of a key or an operator.
         let is_derived =
             lineage.is_some() || claim(VOUCHER_CLAIM).or_else(|| claim(URL_MAKERS_CLAIM)).is_some();
-        if is_derived
-            && self.log.level().has(Rule::Endings)
-            && self.provenance(claims).has_ended(state)
-        {
+        if is_derived && self.provenance(claims).has_ended(state) {
             return Err(AuthError::LinkEnded.into());
         }
 
@@ -197,9 +190,8 @@ impl Authenticator {
             seen: lineage.seen,
             overruled: lineage.overruled,
             sources: &lineage.sources,
-            has_offer_lapsed: has_standings
-                && (lineage.link_exp.is_some_and(has_passed)
-                    || lineage.broadcast.as_ref().is_some_and(is_over)),
+            has_offer_lapsed: lineage.link_exp.is_some_and(has_passed)
+                || lineage.broadcast.as_ref().is_some_and(is_over),
             has_issuer_ended: lineage.operator.as_ref().is_some_and(|operator| {
                 state.operators.has_lost_rights_since(&operator.name, operator.since_s)
             }) || lineage
@@ -216,12 +208,12 @@ impl Authenticator {
             dates: claims.dates(),
             may_join: claims.grant.room_join,
             is_host,
-            is_of_breakout_visit: has_standings && claims.token.is_of_breakout_visit(),
+            is_of_breakout_visit: claims.token.is_of_breakout_visit(),
             derivation,
         };
 
         let is_guest = lineage.is_some() && credential.may_join && !credential.is_host;
-        let must_be_seen = has_standings && is_guest && !self.is_for_join;
+        let must_be_seen = is_guest && !self.is_for_join;
         match state.check_credential(&credential) {
             Ok(()) if must_be_seen && is_unseen(state, room, identity, &claims.token) => {
                 Err(Error::Refused(ErrorCode::AwaitingAdmission.into()))

@@ -11,7 +11,6 @@ use platform_http::{Caller, Error, Provenance};
 use proto::{
     egress::{AutoEgress, EgressCommand, Layout, Selection, command::EgressAction},
     id::RoomName,
-    level::Rule,
 };
 use state_machine::egress::{Egresses, is_automated};
 
@@ -125,7 +124,7 @@ impl GatewayState {
         room: RoomName,
         wanted: Result<pb::RoomEgress, TwirpError>,
     ) -> Result<(), String> {
-        if !self.log.level().has(Rule::AutoEgress) || self.has_auto_egress(&room).await {
+        if self.has_auto_egress(&room).await {
             return Ok(());
         }
         let started = async {

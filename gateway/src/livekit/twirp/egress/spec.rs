@@ -1,18 +1,13 @@
 //! From a request to the spec of its egress.
 //!
-//! A room composite to RTMP and to a plain MP4 file is taken at every feature level, and never
-//! refused for an option that has no effect on it. Every other request gets all that it asks for,
-//! or is refused.
+//! A room composite to RTMP and to a plain MP4 file is never refused for an option that has no
+//! effect on it. Every other request gets all that it asks for, or is refused.
 
 use std::time::Duration;
 
 use platform_http::Error;
-use proto::{
-    egress::{
-        AudioCoding, AudioMixing, Container, EgressSpec, PassthroughSource, Recording, Screenshots,
-        Target,
-    },
-    level::Rule,
+use proto::egress::{
+    AudioCoding, Container, EgressSpec, PassthroughSource, Recording, Screenshots, Target,
 };
 
 use super::{TwirpError, file, request::EgressRequest};
@@ -52,9 +47,7 @@ impl SpecReader<'_> {
     /// made, and the request is still good for a plain file.
     async fn read_mp3(&self, request: &EgressRequest<'_>) -> Option<EgressSpec> {
         let is_named = request.files.first().is_some_and(|file| file.filepath.ends_with(".mp3"));
-        if !(is_named || request.encoding.is_mp3())
-            || !self.state.log.level().has(Rule::EgressExports)
-        {
+        if !(is_named || request.encoding.is_mp3()) {
             return None;
         }
         let spec = self.read_with_exports(request).await.ok()?;
@@ -68,9 +61,6 @@ impl SpecReader<'_> {
         recording: Option<Recording>,
     ) -> Result<EgressSpec, TwirpError> {
         let mut spec = EgressSpec { recording, ..common(request)? };
-        if !self.state.log.level().has(Rule::EgressExports) {
-            return Ok(EgressSpec { audio_mixing: AudioMixing::Together, ..spec });
-        }
         match self.webhooks(request.webhooks).await {
             Ok(webhooks) => spec.webhooks = webhooks,
             Err(error) => tracing::warn!(room = request.room, %error, "an egress has no webhooks"),
