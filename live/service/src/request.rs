@@ -36,8 +36,7 @@ impl IntoResponse for Refusal {
 pub(crate) async fn receive_body(request: Request) -> Result<Bytes, Error> {
     Bytes::from_request(request, &()).await.map_err(|rejection| {
         if rejection.status() == StatusCode::PAYLOAD_TOO_LARGE {
-            NodeError::new(ErrorCode::RequestTooLarge, "the body exceeds limit.body_bytes_max")
-                .into()
+            ErrorCode::RequestTooLarge.into()
         } else {
             Error::Malformed("the body broke off")
         }

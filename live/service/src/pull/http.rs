@@ -84,9 +84,10 @@ async fn begin(
 
 async fn end(
     State(Api { pulls, .. }): State<Api>,
-    PathParameters(stream): PathParameters<String>,
+    stream: Result<PathParameters<String>, Error>,
     request: ApiRequest<Caller, Unread>,
 ) -> Result<StatusCode, Error> {
+    let PathParameters(stream) = stream?;
     request.caller.require_record_all()?;
     if pulls.end(&stream).await? { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound) }
 }

@@ -102,6 +102,9 @@ const CANCEL_JOIN: Endpoint<Caller> =
         .names_in_handler()
         .errors(&[ErrorCode::NotFound]);
 
+/// It is read after the right is checked.
+type Name = Result<PathParameters<String>, Error>;
+
 /// The state of the endpoints.
 #[derive(Clone)]
 pub(crate) struct RecordingApi {
@@ -180,9 +183,10 @@ async fn running(
 
 async fn start(
     State(RecordingApi { jobs, .. }): State<RecordingApi>,
-    PathParameters(stream): PathParameters<String>,
+    stream: Name,
     request: ApiRequest<Caller, Unread>,
 ) -> Result<StatusCode, Error> {
+    let PathParameters(stream) = stream?;
     let body = receive_body(request.into_http()).await?;
     check_stream_name(&stream)?;
     let spec: Option<RecordingSpec> = if body.is_empty() { None } else { Some(read_body(&body)?) };
@@ -198,9 +202,10 @@ async fn start(
 
 async fn stop(
     State(RecordingApi { jobs, .. }): State<RecordingApi>,
-    PathParameters(stream): PathParameters<String>,
+    stream: Name,
     _: ApiRequest<Caller, Unread>,
 ) -> Result<StatusCode, Error> {
+    let PathParameters(stream) = stream?;
     if jobs.end(&stream).await? { Ok(StatusCode::NO_CONTENT) } else { Err(Error::NotFound) }
 }
 
@@ -220,18 +225,20 @@ async fn list(
 
 async fn download(
     State(api): State<RecordingApi>,
-    PathParameters(name): PathParameters<String>,
+    name: Name,
     request: ApiRequest<Caller, Unread>,
 ) -> Result<Response, Refusal> {
+    let PathParameters(name) = name?;
     request.caller.reach().require(&name)?;
     Ok(api.recordings.download(&name, &request.parts.headers).await?)
 }
 
 async fn delete(
     State(api): State<RecordingApi>,
-    PathParameters(name): PathParameters<String>,
+    name: Name,
     request: ApiRequest<Caller, Unread>,
 ) -> Result<StatusCode, Refusal> {
+    let PathParameters(name) = name?;
     request.caller.reach().require(&name)?;
     api.recordings.delete(&name).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -283,9 +290,10 @@ async fn pending_joins(
 
 async fn cancel_join(
     State(RecordingApi { joins, .. }): State<RecordingApi>,
-    PathParameters(id): PathParameters<String>,
+    id: Name,
     request: ApiRequest<Caller, Unread>,
 ) -> Result<StatusCode, Error> {
+    let PathParameters(id) = id?;
     let is_own = |join: &PendingJoin| join.id == id && request.caller.reaches(&join.name);
     if request.caller.application.is_some() && !joins.pending().iter().any(is_own) {
         return Err(Error::NotFound);
