@@ -194,7 +194,7 @@ impl Control {
     }
 
     fn on_publish(&mut self, sid: &ParticipantSid, intent: PublishIntent) {
-        let PublishIntent { cid, publication, backup_of } = intent;
+        let PublishIntent { cid, mut publication, backup_of } = intent;
         if let Some(backup_of) = backup_of {
             return self.on_backup_announced(sid, &backup_of, cid, publication);
         }
