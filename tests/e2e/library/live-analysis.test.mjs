@@ -271,7 +271,7 @@ extended(
     const library = new LibraryClient(origin);
     const backend = await recorder(origin);
     const request = { highlights: { parameters: { clips: true } }, resumeWithin: "30s" };
-    const task = await until("level 4", () => library.ask("POST", `/v1/streams/${room}/tasks`, request));
+    const task = await until("the task", () => library.ask("POST", `/v1/streams/${room}/tasks`, request));
     const [eager, ...viewers] = await audience(cluster.all, room, 13, later);
     await backend.ask("PUT", `/v1/streams/${room}/recording`);
 
@@ -329,7 +329,7 @@ scenario(
     const [survivor, , origin] = cluster.all;
     const library = new LibraryClient(survivor);
     const backend = await recorder(survivor);
-    const viewers = await until("level 4", () => audience(cluster.all, stream, 9, later));
+    const viewers = await until("the viewers", () => audience(cluster.all, stream, 9, later));
     await backend.ask("PUT", `/v1/streams/${stream}/recording`);
     later(await encoder(origin, stream));
     await until("the stream", async () => (await listed(origin, stream))?.live);

@@ -283,7 +283,7 @@ scenario(
     const cluster = later(await Cluster.start(3, () => ({ env: EAGER, sections })));
     const api = await client(cluster.all[0]);
     await until(
-      "level 4",
+      "the task",
       async () =>
         (
           await api.send("PUT", `/v1/assets/${(await api.ask("POST", "/v1/assets", {})).id}/review`, {
