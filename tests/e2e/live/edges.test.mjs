@@ -270,6 +270,22 @@ scenario(
   },
 );
 
+extended("edges give a link of the next broadcast no segment of the last", {}, async ({ room, later }) => {
+  const node = await ownNode(later);
+  const { upper, lower } = await twoTiers(node, later);
+  const encoder = await goOnAir(node, room, later);
+  const segment = await until("a segment", () => newestSegment(hls(lower, room)));
+  assert.equal(await statusOf(segment), 200);
+
+  await api(node, "DELETE", `/streams/${room}/publisher`);
+  await within("the encoder to be disconnected", encoder.ended);
+  await goOnAir(node, room, later);
+  const expiry = "7FFFFFFE";
+  await until("the next broadcast", () => newestSegment(hls(lower, room, { expiry })));
+  const statusAt = (server) => statusOf(`${server.http}${segment.pathname}?${signed(room, { expiry })}`);
+  assert.deepEqual(await Promise.all([node, upper, lower].map(statusAt)), [404, 404, 404]);
+});
+
 scenario("an edge takes no publisher and has no API, and its key opens none", shared, async ({ room, later }) => {
   const edge = later(await edgeOf([shared.node]));
   const bearer = (credential) => ({ headers: { authorization: `Bearer ${credential}` } });

@@ -1,4 +1,4 @@
-// An erasure on real nodes: it outlasts their deaths, and a restore does not undo it.
+// An erasure on real nodes: it outlasts their deaths, and a restore undoes neither it nor a removal.
 
 import { strict as assert } from "node:assert";
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -145,3 +145,44 @@ extended("the restore of an older backup erases again whom the newest has as era
   await inState(restored, "purged");
   assert.deepEqual(await filesWithMark(restored), []);
 });
+
+extended(
+  "the restore of an older backup readmits nobody to a group that was dismissed later",
+  {},
+  async ({ later }) => {
+    const cluster = later(await machines(2));
+    const [old, restored] = cluster.all;
+    const folder = join(cluster.dir, "backup");
+    const backUp = () => succeeds(["backup", "--url", old.http, "--to", folder]);
+    await form([old]);
+    await enroll(old, ["ada", "eve"]);
+    for (const id of ["board", "club"]) {
+      await ask(old, "POST", "/groups?as=ada", { id, kind: "GROUP_KIND_MEETING", members: ["eve"] });
+      await ask(old, "POST", "/messages?as=ada", { conversation: `g:${id}`, content: text("minutes") });
+    }
+    await backUp();
+
+    await ask(old, "POST", "/groups/board/members/remove", { users: ["eve"] });
+    for (const id of ["board", "club"]) await ask(old, "DELETE", `/groups/${id}`);
+    await backUp();
+    await old.end();
+
+    const [older] = (await readdir(join(folder, "rows"))).filter((name) => name.endsWith(".backup")).sort();
+    const env = { ...restored.env, STOA_PORT_BASE: `${restored.base}` };
+    const printed = await succeeds(["restore", join(folder, "rows", older), "--data", dataOf(restored)], env);
+    await restored.spawn();
+
+    const reads = async (sub, group) => {
+      const answer = await rest(restored, "GET", `/conversations/g:${group}/messages?down=true`, {
+        token: chatToken({ sub }),
+      });
+      return JSON.stringify(answer.body).includes("minutes");
+    };
+    assert.deepEqual([await reads("eve", "club"), await reads("eve", "board")], [true, false]);
+    assert.match(printed, /the group board was dismissed.*: ada, eve$/m);
+
+    await ask(restored, "POST", "/groups/board/members", { users: ["ada"] });
+    await ask(restored, "PUT", "/groups/board/owner", { to: "ada" });
+    assert.ok(await reads("ada", "board"));
+  },
+);
