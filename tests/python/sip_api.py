@@ -9,7 +9,7 @@ from livekit import api
 
 async def manage(first: api.LiveKitAPI, second: api.LiveKitAPI) -> dict[str, object]:
     """Writes through one node and reads through another."""
-    info = api.SIPInboundTrunkInfo(numbers=["+15550150"], auth_username="carrier", auth_password="inbound-password")
+    info = api.SIPInboundTrunkInfo(numbers=["+15550150"], auth_username="carrier", auth_password="k3Zq8Lw0-inbound")
     trunk = await first.sip.create_inbound_trunk(api.CreateSIPInboundTrunkRequest(trunk=info))
     await second.sip.update_inbound_trunk_fields(trunk.sip_trunk_id, numbers=api.ListUpdate(add=["+15550151"]))
     listed = await first.sip.list_inbound_trunk(api.ListSIPInboundTrunkRequest(trunk_ids=["ST_0", trunk.sip_trunk_id]))

@@ -5,6 +5,7 @@
 use std::{net::IpAddr, path::Path};
 
 use anyhow::bail;
+use platform_auth::guessing::{Weakness, plain_letters};
 
 use super::{Config, domain::Domain, values::Quantity};
 
@@ -13,25 +14,9 @@ use super::{Config, domain::Domain, values::Quantity};
 const SECRET_BYTES_MIN: usize = 32;
 /// A shorter secret is within reach of whoever has one signature and tries all secrets offline.
 const GUESSABLE_BELOW_BYTES: usize = 16;
-/// Fewer different bytes are a pattern.
-const DIFFERENT_BYTES_MIN: usize = 6;
-/// Words of examples and templates, in small letters and without what stands between them. They
-/// add nothing to a secret's length.
-const WELL_KNOWN: [&str; 12] = [
-    "0123456789abcdef",
-    "apisecret",
-    "changeit",
-    "changeme",
-    "devsecret",
-    "example",
-    "mysecret",
-    "password",
-    "placeholder",
-    "replaceme",
-    "secret",
-    "yoursecret",
-];
-/// Parts of the samples that other tools and tutorials publish, written like [`WELL_KNOWN`].
+/// What is said of a secret that is made of well-known words.
+const IS_WELL_KNOWN: &str = "is in many examples";
+/// Parts of the samples that other tools and tutorials publish, written as [`plain_letters`].
 const PUBLISHED_PHRASES: [&str; 8] = [
     "examplekey",
     "stringsecretatleast",
@@ -42,10 +27,7 @@ const PUBLISHED_PHRASES: [&str; 8] = [
     "your512bitsecret",
     "yoursecretkey",
 ];
-/// What people run their finger along when a secret must be longer.
-const SEQUENCES: [&str; 3] =
-    ["01234567890", "abcdefghijklmnopqrstuvwxyz", "qwertyuiopasdfghjklzxcvbnm"];
-/// Parts of the examples in this and earlier manuals, written like [`WELL_KNOWN`].
+/// Parts of the examples in this and earlier manuals, written as [`plain_letters`].
 const EXAMPLE_PHRASES: [&str; 8] = [
     "32bytesforyou",
     "32bytesfortheshop",
@@ -56,11 +38,11 @@ const EXAMPLE_PHRASES: [&str; 8] = [
     "thepreviouskey",
     "thesameoneverynode",
 ];
-/// Whole examples, written like [`WELL_KNOWN`]. A sentence that is a real secret may contain them.
+/// Whole examples, written as [`plain_letters`]. A sentence that is a real secret may contain them.
 const EXAMPLES: [&str; 5] = ["firstsecret", "secondsecret", "thekey", "thesecret", "thirdsecret"];
 /// What a template leaves before and after a variable. Random text may well have the first alone.
 const UNFILLED: [(&str, &str); 4] = [("${", "}"), ("{{", "}}"), ("$(", ")"), ("<%", "%>")];
-/// What other services call the public half of a key, written like [`WELL_KNOWN`].
+/// What other services call the public half of a key, written as [`plain_letters`].
 const IDENTIFIER_LABELS: [&str; 2] = ["accesskeyid", "secretid"];
 /// The comment signs of other formats.
 const COMMENT_SIGNS: [char; 3] = ['#', '/', ';'];
@@ -257,11 +239,6 @@ pub(super) fn fault_of_secret(setting: &str, secret: &str) -> Option<String> {
     ))
 }
 
-fn plain_letters(text: &str) -> String {
-    let letters = text.chars().filter(char::is_ascii_alphanumeric);
-    letters.map(|letter| letter.to_ascii_lowercase()).collect()
-}
-
 /// Whether the text is `%NAME%` or `$NAME`.
 fn is_variable(text: &str) -> bool {
     let name = text.strip_prefix('$').or_else(|| text.strip_prefix('%')?.strip_suffix('%'));
@@ -279,35 +256,22 @@ fn guessability(secret: &str) -> Option<String> {
     if let Some(why) = public_text(secret) {
         return Some(why.to_owned());
     }
-    if secret.len() < GUESSABLE_BELOW_BYTES {
-        return Some(format!("has {} bytes, fewer than {GUESSABLE_BELOW_BYTES}", secret.len()));
-    }
-    if follows_sequences(secret) {
-        return Some("follows the digits, the alphabet or the keyboard".to_owned());
-    }
-    let different: std::collections::BTreeSet<u8> = secret.bytes().collect();
-    (different.len() < DIFFERENT_BYTES_MIN).then(|| "repeats a few letters".to_owned())
-}
-
-/// Whether at least three in four letters come after their neighbour in one of the [`SEQUENCES`].
-/// In random hexadecimal digits, one in 17 does.
-fn follows_sequences(secret: &str) -> bool {
-    let is_step = |pair: &&[u8]| {
-        SEQUENCES.iter().any(|all| all.as_bytes().windows(2).any(|step| step == *pair))
-    };
-    let steps = plain_letters(secret).as_bytes().windows(2).filter(is_step).count();
-    let letters = secret.chars().filter(|letter| letter.is_alphanumeric()).count();
-    steps > 0 && steps * 4 >= letters * 3
+    Some(match Weakness::of(secret, GUESSABLE_BELOW_BYTES)? {
+        Weakness::WellKnown => IS_WELL_KNOWN.to_owned(),
+        Weakness::Short => {
+            format!("has {} bytes, fewer than {GUESSABLE_BELOW_BYTES}", secret.len())
+        }
+        Weakness::Sequence => "follows the digits, the alphabet or the keyboard".to_owned(),
+        Weakness::Repetition => "repeats a few letters".to_owned(),
+    })
 }
 
 /// Why everybody knows this text, if that is so.
 fn public_text(secret: &str) -> Option<&'static str> {
     let plain = plain_letters(secret);
-    let rest = WELL_KNOWN.iter().fold(plain.clone(), |rest, word| rest.replace(word, ""));
-    let own_bytes = rest.len() + secret.bytes().filter(|byte| !byte.is_ascii()).count();
-    let is_well_known = (rest != plain && own_bytes < GUESSABLE_BELOW_BYTES)
+    let is_well_known = Weakness::of(secret, GUESSABLE_BELOW_BYTES) == Some(Weakness::WellKnown)
         || PUBLISHED_PHRASES.iter().any(|phrase| plain.contains(phrase));
-    placeholder(secret).or_else(|| is_well_known.then_some("is in many examples"))
+    placeholder(secret).or_else(|| is_well_known.then_some(IS_WELL_KNOWN))
 }
 
 /// Why this text only stands for a secret, if it does.
@@ -419,6 +383,7 @@ mod tests {
             "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa",
             "your-256-bit-secret",
             "YOUR_LIVEKIT_API_SECRET",
+            "your-secret-your-secret-your-secret-your-secret",
             "replace-me-with-a-long-random-secret",
             "this-is-a-very-secret-key-change-me",
             "secretsecretsecretsecretsecret12",

@@ -10,6 +10,7 @@ use phone_core::{
     flow::Flow,
     message::Message,
 };
+use platform_auth::guessing::Weakness;
 use platform_http::rate_limit::network_of;
 use state_telephony::trunks::{
     InboundScope, IncomingCall, Network, PhoneNumber, PinDigest, Scope, SipEntry, TrunkMismatch,
@@ -375,7 +376,7 @@ const PASSWORD_BYTES_MIN: usize = 8;
 pub(crate) fn is_open(trunk: &pb::SipInboundTrunkInfo) -> bool {
     let mut networks = trunk.allowed_addresses.iter().filter_map(|written| Network::parse(written));
     let password = &trunk.auth_password;
-    (password.len() < PASSWORD_BYTES_MIN || *password == trunk.auth_username)
+    (Weakness::of(password, PASSWORD_BYTES_MIN).is_some() || *password == trunk.auth_username)
         && (trunk.allowed_addresses.is_empty() || networks.any(|it| it.is_everything()))
 }
 
@@ -384,6 +385,22 @@ mod tests {
     use state_telephony::trunks::RuleScope;
 
     use super::*;
+
+    #[test]
+    fn a_trunk_without_addresses_is_open_if_its_password_can_be_guessed() {
+        let trunk = |password: &str, addresses: &[&str]| pb::SipInboundTrunkInfo {
+            auth_username: "reception".to_owned(),
+            auth_password: password.to_owned(),
+            allowed_addresses: addresses.iter().map(|&address| address.to_owned()).collect(),
+            ..pb::SipInboundTrunkInfo::default()
+        };
+        for password in ["", "k3Zq8Lw", "reception", "password", "12345678", "00000000"] {
+            assert!(is_open(&trunk(password, &[])), "{password}");
+            assert!(is_open(&trunk(password, &["0.0.0.0/0"])), "{password}");
+            assert!(!is_open(&trunk(password, &["203.0.113.0/24"])), "{password}");
+        }
+        assert!(!is_open(&trunk("k3Zq8Lw0", &[])));
+    }
 
     #[test]
     fn a_refusal_names_only_what_comes_nearest() {

@@ -9,7 +9,7 @@
 //! [`stream_keys`] the sealed keys of egress and ingress; [`Reloadable`] settings that change while
 //! they are read; [`lineage`] what a token was derived from; [`invite_link`] one link for many
 //! people; [`viewing`] what the tokens of a stream's viewers end with; [`KeyOwner`] applications;
-//! [`StoredSecrets`] the keys that the cluster stores.
+//! [`StoredSecrets`] the keys that the cluster stores; [`guessing`] weak secrets and passwords.
 
 use std::{
     collections::BTreeMap,
@@ -30,6 +30,7 @@ mod claims;
 // Not behind a feature, with which the crate and its users would be compiled twice.
 #[doc(hidden)]
 pub mod fixtures;
+pub mod guessing;
 mod invalid_claim;
 pub mod invite_link;
 mod jwt;

@@ -152,6 +152,9 @@ scenario("calls of no trunk write nothing, and the list says what they lack", {}
     {},
     { authUsername: "desk", authPassword: "1000" },
     { authUsername: "reception", authPassword: "reception" },
+    { authUsername: "desk", authPassword: "password" },
+    { authUsername: "desk", authPassword: "12345678" },
+    { authUsername: "desk", authPassword: "00000000" },
   ]) {
     await assert.rejects(sipOf(node).createSipInboundTrunk("open", [newNumber()], login), /sip\.open_trunks/);
   }

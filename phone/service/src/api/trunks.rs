@@ -45,7 +45,7 @@ impl Described for pb::SipInboundTrunkInfo {
             self.allowed_addresses.iter().enumerate().map(network).collect::<Result<_, _>>()?;
         if is_open(self) && !service.0.config.open_trunks {
             let cause = "anybody could call this trunk; list your carrier's addresses, or set auth_username and \
-                         a different auth_password of at least 8 bytes, or allow such trunks with sip.open_trunks";
+                         a random auth_password of at least 8 bytes, or allow such trunks with sip.open_trunks";
             return Err(Error::field("allowed_addresses", cause));
         }
 
