@@ -1,7 +1,7 @@
 //! The name and the role that follow from a provider's claims.
 
 use platform_http::Error;
-use platform_oidc::{Claims, Identity, Redeemed};
+use platform_oidc::{Claims, Identity, Redeemed, names_address};
 use state_operators::operators::{Credential, ProviderClaims, Role};
 
 use crate::config::OidcConfig;
@@ -44,7 +44,7 @@ pub(super) fn person(claims: &Claims, config: &OidcConfig) -> Person {
     let Identity { subject, email, tells_verification, groups, user_name, .. } = identity;
 
     let by_untold_group = config.groups.highest(|_| groups.is_none());
-    let by_untold_address = config.users.highest(|user| !tells_verification && user.contains('@'));
+    let by_untold_address = config.users.highest(|user| !tells_verification && names_address(user));
     let kept = ProviderClaims {
         email: email.map(str::to_owned),
         groups_claim: config.groups_claim.clone(),

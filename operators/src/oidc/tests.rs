@@ -71,3 +71,10 @@ fn a_claim_that_is_left_out_leaves_its_roles_undecided() {
         assert_eq!(person(&claims(&changes), &config()).undecided_role, role, "{changes}");
     }
 }
+
+#[test]
+fn the_role_of_a_subject_with_an_at_sign_depends_on_no_address() {
+    let users = RoleMembers { admin: vec!["sub:ada@example.org".into()], ..RoleMembers::default() };
+    let config = OidcConfig { users, ..config() };
+    assert_eq!(person(&claims(&json!({ "realm.roles": [] })), &config).undecided_role, None);
+}

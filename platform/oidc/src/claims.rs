@@ -4,6 +4,8 @@ use jsonwebtoken::{AlgorithmFamily, DecodingKey, Validation, jwk::Jwk};
 use platform_auth::LEEWAY_S;
 use serde_json::{Map, Value};
 
+/// Marks an entry of a list of users as a subject.
+const SUBJECT_PREFIX: &str = "sub:";
 /// The longest subject (OpenID Connect Core 1.0 section 2).
 const SUBJECT_BYTES_MAX: usize = 255;
 /// The claims that say whether `email` is verified; the first that is there counts. Microsoft Entra
@@ -29,16 +31,22 @@ pub struct Expected<'a> {
     pub now_s: u64,
 }
 
-/// Whether an entry of a list of users names somebody with this subject and verified address.
+/// Whether an entry of a list of users is an e-mail address, and not a subject.
 ///
-/// At some providers people choose their subject, so an entry is either an address or a subject. It
-/// is an address if it has an `@` and does not begin with `sub:`.
+/// At some providers people choose their subject, so no entry is both. It is an address if it has
+/// an `@` and does not begin with `sub:`.
+#[must_use]
+pub fn names_address(entry: &str) -> bool {
+    entry.contains('@') && !entry.starts_with(SUBJECT_PREFIX)
+}
+
+/// Whether an entry of a list of users names somebody with this subject and verified address.
 #[must_use]
 pub fn names_person(entry: &str, subject: &str, email: Option<&str>) -> bool {
-    match entry.strip_prefix("sub:") {
-        Some(listed) => listed == subject,
-        None if entry.contains('@') => email.is_some_and(|own| own.eq_ignore_ascii_case(entry)),
-        None => entry == subject,
+    if names_address(entry) {
+        email.is_some_and(|own| own.eq_ignore_ascii_case(entry))
+    } else {
+        entry.strip_prefix(SUBJECT_PREFIX).unwrap_or(entry) == subject
     }
 }
 

@@ -15,7 +15,7 @@ mod tests;
 mod ticket;
 
 pub use self::{
-    claims::{Claims, Expected, Identity, names_person, verify_id_token},
+    claims::{Claims, Expected, Identity, names_address, names_person, verify_id_token},
     provider::{
         CurrentClaims, FreshTokens, Provider, Redeemed, Refreshed, Registration, secure_url,
         withheld_groups,
