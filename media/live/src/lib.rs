@@ -5,8 +5,9 @@
 //! `task`, and read the stream through `input`. Three services need no task: [`recorded_assets`]
 //! takes the recordings of streams into the library, [`failover`] switches between the inputs of a
 //! stream and its slate, and [`rerun`] plays assets as such an input. `audience` counts likes and
-//! chat messages for both kinds of recording.
+//! chat messages for both kinds of recording. `aired` takes withdrawn slates and reruns out of HLS.
 
+mod aired;
 mod audience;
 mod captions;
 pub mod failover;

@@ -164,7 +164,8 @@ impl MediaService {
             audience: audience.clone(),
         };
         let live_tasks = LiveTasks::start(&media.stream_review, &context, live, parts)?;
-        let failovers = Failovers::start(&context, live.registry(), sandbox, &library);
+        let hls = &live.hls();
+        let failovers = Failovers::start(&context, live.registry(), hls, sandbox, &library);
         let parts = media_pages::Parts {
             registry: live.registry(),
             egress_guard: live.egress_guard(),
@@ -175,7 +176,7 @@ impl MediaService {
             tasks: tasks.clone(),
         };
         let pages = Pages::start(&media.pages, &context, parts, *http)?;
-        let (mesh, hls) = (&context.mesh, &live.hls());
+        let mesh = &context.mesh;
         let renditions = Renditions::start(&media.renditions, mesh, live.registry(), hls, sandbox);
         let vod = Vod {
             library: library.clone(),

@@ -2,10 +2,12 @@
 
 import { strict as assert } from "node:assert";
 
+import { RoomServiceClient } from "livekit-server-sdk";
+
 import { EAGER, film, LibraryClient } from "../../harness/library.mjs";
-import { KEY, OPEN_STREAMS } from "../../harness/node.mjs";
+import { KEY, OPEN_STREAMS, SECRET } from "../../harness/node.mjs";
 import { extended, scenario, stage } from "../../harness/scenario.mjs";
-import { until } from "../../harness/wait.mjs";
+import { until, WITHIN_MS } from "../../harness/wait.mjs";
 import { Webhooks } from "../../harness/webhook.mjs";
 import { ask } from "./kit/platform.mjs";
 import { isLive, newFfmpeg, probe } from "./kit/stream.mjs";
@@ -28,6 +30,35 @@ const library = () => backEnd(shared.node);
 const path = (stream) => `/v1/streams/${stream}/failover`;
 const flv = (stream) => `${shared.node.http}/live/${stream}.flv`;
 const greenSlate = async () => ({ asset: (await library().upload(await greenStill())).id });
+const hls = (stream, name) => fetch(`${shared.node.http}/live/${stream}/${name}`);
+
+/** The names of the whole segments in a stream's playlist. */
+async function listed(stream) {
+  const playlist = await (await hls(stream, "index.m3u8")).text();
+  return playlist.match(/^[^#\n]+\.m4s/gm) ?? [];
+}
+
+/** Waits for so many more whole segments, and returns the names of all that are listed then. */
+async function moreSegments(stream, count) {
+  const before = await listed(stream);
+  return until(`${count} more segments`, async () => {
+    const names = await listed(stream);
+    return names.filter((name) => !before.includes(name)).length >= count && names;
+  });
+}
+
+/** Waits until segments are withdrawn. Those that merely leave the window are served for a while longer. */
+async function assertWithdrawn(stream, aired) {
+  await until("a playlist without the withdrawn segments", async () => {
+    const names = await listed(stream);
+    return names.length > 0 && !names.some((name) => aired.includes(name));
+  });
+  for (const name of aired) assert.equal((await hls(stream, name)).status, 404, name);
+}
+
+/** The path of a video that outlasts every wait. It is so small that a rerun reads all of it at once. */
+const longStill = () =>
+  film("long.mp4", { seconds: (3 * WITHIN_MS) / 1000, video: "color=gray:s=160x90:r=5", audio: null });
 
 function statusIs(stream, expected) {
   return until(`the status to be ${JSON.stringify(expected)}`, async () => {
@@ -153,23 +184,64 @@ scenario(
 scenario("a rerun leaves a deleted asset within seconds, however much it has read ahead", shared, async ({ room }) => {
   const rerun = `/v1/streams/${room}/rerun`;
   const upload = async (file) => (await library().upload(await file)).id;
-  const sparse = film("sparse.mp4", { seconds: 60, video: "testsrc2=s=160x90:r=5", audio: null });
-  const [slides, green] = await Promise.all([sparse, videoOf("green", 30)].map(upload));
+  const [slides, green] = await Promise.all([longStill(), videoOf("green")].map(upload));
   const onAir = async () => (await library().ask("GET", rerun)).status.asset;
-  await library().ask("PUT", rerun, { assets: [slides, green] });
+  await library().ask("PUT", rerun, { assets: [slides, green], loop: true });
   await until("the first asset", async () => (await onAir()) === slides);
-  const hls = (name) => fetch(`${shared.node.http}/live/${room}/${name}`);
-  const listed = async () => (await (await hls("index.m3u8")).text()).match(/^[^#\n]+\.m4s/gm) ?? [];
-  await until("a segment of the first asset", async () => (await listed()).length > 0);
-  const aired = await listed();
+  const aired = await moreSegments(room, 1);
 
   await library().ask("DELETE", `/v1/assets/${slides}`);
   await until("the next asset", async () => (await onAir()) === green);
   assert.match((await library().ask("GET", rerun)).status.fault, new RegExp(`skipped ${slides}`));
-  const hasMovedOn = (names) => names.length > 0 && !names.some((name) => aired.includes(name));
-  await until("a playlist without the deleted asset", async () => hasMovedOn(await listed()));
-  for (const name of aired) assert.equal((await hls(name)).status, 404, name);
-  await library().ask("DELETE", rerun);
+  await assertWithdrawn(room, aired);
+
+  await library().ask("DELETE", `/v1/assets/${green}`);
+  await until("players to be told the end", async () => {
+    const { status } = await hls(room, "index.m3u8");
+    if (status === 503) throw Object.assign(new Error("players are told to try again"), { fatal: true });
+    return status === 410;
+  });
+});
+
+extended("deleting an asset that a rerun plays unseen leaves the call's segments", shared, async ({ room, later }) => {
+  const show = `${room}-show`;
+  const rerun = `/v1/streams/${show}/rerun`;
+  later(new Encoder(shared.node, show, "red"));
+  const unseen = await library().upload(await longStill());
+  await isLive(shared.node, show);
+  await new RoomServiceClient(shared.node.http, KEY, SECRET).createRoom({ name: room });
+  await library().ask("POST", `/v1/rooms/${room}/egress`, { stream: show });
+  await until("the call", async () => (await library().ask("GET", `/v1/streams/${show}/health`)).onAir === "egress");
+  await library().ask("PUT", rerun, { assets: [unseen.id] });
+  await until("the rerun", async () => (await library().ask("GET", rerun)).status.asset === unseen.id);
+  const ofCall = (await moreSegments(show, 2)).at(-1);
+
+  await library().ask("DELETE", `/v1/assets/${unseen.id}`);
+  await until("the rerun to fail", async () => (await library().ask("GET", rerun)).status.state === "failed");
+  assert.ok((await moreSegments(show, 2)).includes(ofCall));
+  await library().ask("DELETE", `/v1/rooms/${room}/egress`);
+});
+
+scenario("a deleted slate leaves HLS after the encoder's return, if it has aired", shared, async ({ room, later }) => {
+  const unseen = await greenSlate();
+  const slate = await greenSlate();
+  await library().ask("PUT", path(room), { slate: unseen });
+  const encoder = later(new Encoder(shared.node, room, "red"));
+  await isLive(shared.node, room);
+  const ofEncoder = (await moreSegments(room, 1)).at(-1);
+  await library().ask("DELETE", `/v1/assets/${unseen.asset}`);
+  assert.ok((await moreSegments(room, 2)).includes(ofEncoder));
+
+  await library().ask("PUT", path(room), { slate });
+  await statusIs(room, { faults: [] });
+  await encoder.fail("SIGKILL");
+  await statusIs(room, { onAir: "slate" });
+  const aired = await moreSegments(room, 2);
+  encoder.revive();
+  await statusIs(room, { onAir: "primary" });
+
+  await library().ask("DELETE", `/v1/assets/${slate.asset}`);
+  await assertWithdrawn(room, aired);
 });
 
 scenario("neither a slate nor a rerun shows what the asset's own viewers do not get", shared, async ({ room }) => {

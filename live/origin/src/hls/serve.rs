@@ -319,8 +319,12 @@ fn bad(what: &(impl ToString + ?Sized)) -> Error {
     Error::new(StatusCode::BAD_REQUEST, ErrorCode::MalformedRequest, what.to_string())
 }
 
-/// The stream is there, but cannot be cut, stands still, or has only begun.
+/// Why a stream has no playlist: it has ended without a segment that may be played, cannot be cut,
+/// stands still, or has only begun.
 fn nothing(making: &StreamSegmenter) -> Error {
+    if making.edge().ended {
+        return StreamError::Ended.into();
+    }
     if let Some(fault) = making.fault() {
         let detail = format!("the stream is live, but HLS cannot carry it: {fault}");
         return Error::new(StatusCode::NOT_IMPLEMENTED, ErrorCode::UnsupportedRequest, detail);

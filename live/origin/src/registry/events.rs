@@ -180,6 +180,8 @@ pub(super) struct PublisherLog {
 struct CurrentPublisher {
     source: Option<PublisherSource>,
     on_air: Option<failover::Source>,
+    /// The sources that it had on air before, each with when it last left the air.
+    left_air: Vec<(failover::Source, Instant)>,
     has_frames: bool,
     peak_viewers: u32,
     /// Its latest event.
@@ -290,7 +292,13 @@ impl Publisher {
 
     /// For a switcher: says what it has on air, at first and after each switch.
     pub fn switched(&self, on_air: failover::Source) {
-        self.update(|current| current.on_air = Some(on_air));
+        let now = self.registry.shared.clock.now();
+        self.update(|current| {
+            if let Some(former) = current.on_air.replace(on_air) {
+                current.left_air.retain(|(source, _)| *source != former);
+                current.left_air.push((former, now));
+            }
+        });
         self.registry.notify_change();
     }
 
@@ -355,6 +363,23 @@ impl StreamRegistry {
     pub fn on_air(&self, name: &StreamName) -> Option<failover::Source> {
         let stream = self.shared.streams.read().get(name).cloned()?;
         stream.events.current.lock().on_air
+    }
+
+    /// Whether a stream's switcher has had a source on air `within` this time before now, however
+    /// briefly. `None`: this node has no switcher of the stream.
+    #[must_use]
+    pub fn was_on_air(
+        &self,
+        name: &StreamName,
+        source: failover::Source,
+        within: Duration,
+    ) -> Option<bool> {
+        let stream = self.shared.streams.read().get(name).cloned()?;
+        let current = stream.events.current.lock();
+        let now = self.shared.clock.now();
+        let has_just_left =
+            current.left_air.iter().any(|(left, at)| *left == source && now.since(*at) < within);
+        Some(current.on_air? == source || has_just_left)
     }
 
     /// A copy of the list, so that a walk over thousands does not hold up new streams.
@@ -425,6 +450,25 @@ mod tests {
         registry.repeat_publishers();
         let evicted = PublisherChange::Evicted(Eviction::Banned);
         assert_eq!(changes(&mut events).await, [live(), evicted]);
+    }
+
+    #[tokio::test]
+    async fn a_source_that_was_on_air_between_two_looks_is_not_missed() {
+        let registry = StreamRegistry::new(Config::default());
+        let show = StreamName::from("show");
+        let egress = failover::Source::Input(Input::Egress);
+        let rerun = failover::Source::Input(Input::Rerun);
+        let switcher = registry.publish_as(&show).unwrap();
+        assert_eq!(registry.was_on_air(&show, rerun, Duration::MAX), None);
+
+        switcher.switched(egress);
+        assert_eq!(registry.was_on_air(&show, egress, Duration::ZERO), Some(true));
+        assert_eq!(registry.was_on_air(&show, rerun, Duration::MAX), Some(false));
+
+        switcher.switched(rerun);
+        switcher.switched(egress);
+        assert_eq!(registry.was_on_air(&show, rerun, Duration::MAX), Some(true));
+        assert_eq!(registry.was_on_air(&show, rerun, Duration::ZERO), Some(false));
     }
 
     #[tokio::test]

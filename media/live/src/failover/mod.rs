@@ -10,8 +10,10 @@
 //!
 //! Codemap: `model` requests and answers; `rest`; `service` sets, reads and deletes failovers;
 //! `job` what the log holds; `switchers` starts those of this node; `switching` runs one;
-//! `slate_keeper` keeps its slate ready; `slates` encodes and shares them.
+//! `slate_keeper` keeps its slate ready; `slates` encodes and shares them; `aired` has withdrawn
+//! ones taken out of HLS.
 
+mod aired;
 mod job;
 mod model;
 mod rest;

@@ -6,13 +6,14 @@ use live_core::{
     failover::{Input, Link, Source},
     url_signing::is_name,
 };
-use live_origin::StreamRegistry;
+use live_origin::{Hls, StreamRegistry};
 use media_api::{Endpoints, Error, MediaContext, Scope, invalid};
 use media_library::Library;
 use media_sandbox::Sandbox;
 use platform_http::Provenance;
 use platform_log::jobs::Runner;
 use state_machine::jobs::{self, Job, JobId, JobPolicy, Jobs};
+use tokio_util::task::AbortOnDropHandle;
 
 use super::{
     job::{FailoverJob, Spec},
@@ -21,6 +22,7 @@ use super::{
     slates::Slates,
     switchers::Switchers,
 };
+use crate::aired::withdraw_segments;
 
 /// The failovers of the cluster's streams, on one node. Cheap to clone.
 #[derive(Clone)]
@@ -30,6 +32,7 @@ pub struct Failovers {
     slates: Arc<Slates>,
     switchers: Arc<Switchers>,
     runner: Runner,
+    withdrawing: Arc<AbortOnDropHandle<()>>,
 }
 
 impl Failovers {
@@ -38,13 +41,16 @@ impl Failovers {
     pub fn start(
         context: &MediaContext,
         registry: StreamRegistry,
+        hls: &Hls,
         sandbox: &Sandbox,
         library: &Library,
     ) -> Self {
         let slates = Arc::new(Slates::new(sandbox.clone(), library.clone()));
         let switchers = Switchers::start(&context.log, &registry, &slates);
         let runner = Runner::start(&context.log, Arc::clone(&switchers));
-        Self { context: context.clone(), registry, slates, switchers, runner }
+        let withdrawing = withdraw_segments(Arc::clone(&slates), &context.log, &registry, hls);
+        let withdrawing = Arc::new(withdrawing);
+        Self { context: context.clone(), registry, slates, switchers, runner, withdrawing }
     }
 
     /// Its REST API.
@@ -55,6 +61,7 @@ impl Failovers {
 
     /// Gives its streams to other nodes.
     pub async fn stop(&self) {
+        self.withdrawing.abort();
         // In this order, the log does not learn that the streams are off, and their slates go on.
         self.runner.stop().await;
         self.switchers.stop();

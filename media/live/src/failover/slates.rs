@@ -97,23 +97,28 @@ impl Slates {
         Ok(slate)
     }
 
-    /// Waits until viewers may no longer see a source, and says why. A log that cannot be read
-    /// withdraws nothing, because an outage is what a slate is for.
+    /// Waits until viewers may no longer see a source, and says why.
     pub(super) async fn withdrawal(&self, scope: &Scope, source: &SlateSource) -> Fault {
         loop {
             sleep(CHECK_EVERY).await;
-            if let Err(error) = self.find(scope, source).await
-                && matches!(
-                    error.code,
-                    ErrorCode::AssetNotFound
-                        | ErrorCode::FileNotFound
-                        | ErrorCode::AssetWithheld
-                        | ErrorCode::MalformedRequest
-                )
-            {
-                return error.into();
+            if let Some(refusal) = self.refusal(scope, source).await {
+                return refusal.into();
             }
         }
+    }
+
+    /// Why viewers may not see a source, if that is so. A log that cannot be read refuses nothing,
+    /// because an outage is what a slate is for.
+    pub(super) async fn refusal(&self, scope: &Scope, source: &SlateSource) -> Option<NodeError> {
+        self.find(scope, source).await.err().filter(|error| {
+            matches!(
+                error.code,
+                ErrorCode::AssetNotFound
+                    | ErrorCode::FileNotFound
+                    | ErrorCode::AssetWithheld
+                    | ErrorCode::MalformedRequest
+            )
+        })
     }
 
     async fn find(&self, scope: &Scope, source: &SlateSource) -> Result<StoredFile, NodeError> {

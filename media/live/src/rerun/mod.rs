@@ -7,7 +7,7 @@
 //!
 //! Codemap: `model` requests and answers; `rest`; `service` sets, reads and deletes reruns; `job`
 //! what the log holds; `reader` reads the assets ahead; `player` publishes them in real time;
-//! `aired` takes withdrawn assets out of HLS.
+//! `aired` has withdrawn assets taken out of HLS.
 
 mod aired;
 mod job;

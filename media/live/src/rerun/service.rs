@@ -13,13 +13,14 @@ use state_machine::jobs::{self, Job, JobId, JobKind as _, JobPolicy, Jobs};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::{
-    aired::withdraw_segments,
+    aired::RerunAssets,
     job::{RerunJob, RerunSpec},
     model::Rerun,
     player::RerunPlayer,
     reader::files_of,
     rest,
 };
+use crate::aired::withdraw_segments;
 
 /// Most assets of one rerun.
 const ASSETS_MAX: usize = 100;
@@ -44,10 +45,10 @@ impl Reruns {
         hls: &Hls,
         library: &Library,
     ) -> Self {
+        let assets = RerunAssets(library.clone());
+        let withdrawing = Arc::new(withdraw_segments(assets, &context.log, &registry, hls));
         let player = RerunPlayer::new(&context.log, registry, library.clone());
         let runner = Runner::start(&context.log, Arc::new(player));
-        let withdrawing = withdraw_segments(context.log.clone(), library.clone(), hls.clone());
-        let withdrawing = Arc::new(AbortOnDropHandle::new(spawn::task(withdrawing)));
         Self { context: context.clone(), library: library.clone(), runner, withdrawing }
     }
 
