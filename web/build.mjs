@@ -12,6 +12,8 @@ import { ESBUILD_TARGETS, OLDEST_BROWSERS } from "./browsers/support.mjs";
 
 const here = dirname(fileURLToPath(import.meta.url));
 const BUILT = "build/pages";
+/** The release that the pages belong to. A page that finds a newer one in `version.txt` reloads itself. */
+const { version: RELEASE } = JSON.parse(await readFile(join(here, "im/package.json"), "utf8"));
 const DISCLAIMER = "Works with LiveKit client SDKs; not affiliated with LiveKit, Inc.";
 /** Smaller files fit one packet as they are, with their headers. */
 const COMPRESSED_BYTES_MIN = 768;
@@ -141,6 +143,7 @@ async function buildPages(out, pages, minify) {
   const inputs = built.flatMap((metafile) => Object.keys(metafile.inputs));
   const licences = await addAsset(outdir, "licences.txt", `${DISCLAIMER}\n\n${await licenceText(inputs)}`);
   const appFiles = await addAppFiles(outdir);
+  await writeFile(join(outdir, "version.txt"), `${RELEASE}\n`);
   const oldBrowser = await addOldBrowserScript(outdir);
 
   const outputFiles = Object.assign({}, ...built.map((metafile) => metafile.outputs));

@@ -3,6 +3,7 @@
 import { strict as assert } from "node:assert";
 import { readFile } from "node:fs/promises";
 
+import { VERSION } from "../harness/package.mjs";
 import { extended, scenario, stage } from "../harness/scenario.mjs";
 import { callPath } from "../harness/token.mjs";
 import { until } from "../harness/wait.mjs";
@@ -189,6 +190,43 @@ extended("after a long outage the call comes back by itself, with its chat and w
   await reads(ana, "before the outage");
   assert.equal(await ana.$eval(".chat textarea", (field) => field.checkVisibility() && field.value), "half a thought");
   sound(ana);
+});
+
+scenario("a page that finds a newer server reloads itself once, but not over unsent input", shared, async ({ later }) => {
+  const page = await shared.chromium.open("about:blank");
+  later({ page, identity: "viewer", close: () => page.close() });
+  // The node seems to be of a later release. The test ends the page's long pauses, and lets an hour pass in each.
+  await page.evaluateOnNewDocument(() => {
+    const { fetch, setTimeout } = window;
+    const { now } = Date;
+    let aheadMs = 0;
+    Date.now = () => now() + aheadMs;
+    window.fetch = (url, init) => (String(url).endsWith("/version.txt") ? Promise.resolve(new Response("999.0.0")) : fetch(url, init));
+    window.setTimeout = (work, ms) => (ms >= 15_000 && String(work).includes(".look(") ? void (window.resume = work) : setTimeout(work, ms));
+    window.lookOften = async () => {
+      let isLeaving = false;
+      navigation.addEventListener("navigate", () => (isLeaving = true));
+      for (let turn = 0; turn < 30 && !isLeaving; turn += 1) {
+        aheadMs += 3_600_000;
+        await window.resume();
+      }
+      return isLeaving;
+    };
+  });
+  await page.goto(`${shared.node.http}/watch/idle`);
+  await page.waitForFunction(() => window.resume && document.querySelector(".watch"));
+  const served = await (await fetch(`${shared.node.http}/version.txt`)).text();
+  assert.equal(served.trim(), VERSION);
+
+  await page.evaluate(() => document.body.append(Object.assign(document.createElement("input"), { id: "unsent" })));
+  await page.type("#unsent", "x");
+  assert.equal(await page.evaluate(() => window.lookOften()), false);
+
+  await page.keyboard.press("Backspace");
+  await Promise.all([page.waitForNavigation(), page.evaluate(() => void window.lookOften())]);
+  await page.waitForFunction(() => window.resume && document.querySelector(".watch"));
+  assert.equal(await page.$("#unsent"), null);
+  assert.equal(await page.evaluate(() => window.lookOften()), false, "it has reloaded for this version");
 });
 
 scenario("pages come compressed to browsers that take it", shared, async () => {

@@ -256,4 +256,7 @@ window.addEventListener(LOGIN_EVENT, followLogin);
 window.addEventListener("storage", followLogin);
 allowSoundsAtFirstPress();
 fitPageAboveKeyboard();
+// It is loaded now, since an upgraded node no longer has it. The lobby is never reloaded, as it holds devices and a
+// place in the waiting room, and neither is the end page, which could join again.
+import("./core/reload/page").then(({ watchForUpgrade }) => watchForUpgrade(() => shownView === "place" || shownView === "messages"), () => {});
 void startWords().then(begin);

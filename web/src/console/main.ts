@@ -94,3 +94,5 @@ async function begin(): Promise<void> {
 // A setup link may be pasted into a tab that shows the console, which loads no page.
 window.addEventListener("hashchange", () => (location.hash.startsWith(SETUP_HASH) ? location.reload() : view?.route()));
 void begin();
+// It is loaded now, since an upgraded node no longer has it.
+import("./reload").then(({ reloadAfterUpgrade }) => reloadAfterUpgrade(() => view !== undefined), () => {});

@@ -5,6 +5,7 @@ import { ownBase } from "../core/base";
 import { brandName } from "../core/brand";
 import { h, setAttr, setText, show } from "../core/dom";
 import { brand } from "../core/parts";
+import { postponeReloadWhile } from "../core/reload/guards";
 import { remember } from "../core/remember";
 import type { Problem } from "../core/problem";
 import { withWords } from "../core/words";
@@ -425,9 +426,19 @@ export async function logOutOf(user: string, running?: Client): Promise<void> {
   else if (client !== running) await client.close();
 }
 
+/** The client that was made last. It runs in this view, or on standby beside another. */
+let newest: Client | undefined;
+postponeReloadWhile(() => newest !== undefined && hasUnsaved(newest));
+
 function newClient(user: string): Client {
   const store = new IndexedDbStore(ownBase(), user);
-  return new Client({ host: platform(), url: ownBase().replace(/^http/, "ws"), user, tokens: tokenSource(user), store, shareTabs: true });
+  newest = new Client({ host: platform(), url: ownBase().replace(/^http/, "ws"), user, tokens: tokenSource(user), store, shareTabs: true });
+  return newest;
+}
+
+/** Whether something waits for the server, or drafts are only in memory. */
+function hasUnsaved(client: Client): boolean {
+  return unsentCount(client) > 0 || client.changes.list().length > 0 || client.storeFailure !== undefined;
 }
 
 function unsentCount(client: Client): number {

@@ -54,4 +54,6 @@ function mount(element: HTMLElement, name: string): void {
 }
 
 fitPageAboveKeyboard();
+// It is loaded now, since an upgraded node no longer has it.
+void import("./reload");
 void begin();

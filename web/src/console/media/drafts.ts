@@ -1,6 +1,7 @@
 // Tracks that are open in the editor. They outlast a visit to another tab of the console.
 
 import { type Api, Refusal } from "../../core/api";
+import { postponeReloadWhile } from "../../core/reload/guards";
 import { t } from "../../words/console-library";
 import { withQuery } from "../kit/pages";
 import { type CueSheet, type EditedKind, readSheet, writeSheet } from "./cues";
@@ -20,8 +21,10 @@ export interface Draft {
 /** By the asset's id. */
 export const drafts = new Map<string, Draft>();
 
+const hasChanges = (): boolean => [...drafts.values()].some(({ isChanged }) => isChanged);
+postponeReloadWhile(hasChanges);
 addEventListener("beforeunload", (event) => {
-  if ([...drafts.values()].some(({ isChanged }) => isChanged)) event.preventDefault();
+  if (hasChanges()) event.preventDefault();
 });
 
 /** Opens what viewers get of a kind and language, or an empty track if they get none. */

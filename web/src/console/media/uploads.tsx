@@ -10,6 +10,7 @@ import { type Api, problemOf, Refusal } from "../../core/api";
 import { acceptFiles } from "../../core/drop";
 import { ProblemBox } from "../../core/preact";
 import type { Problem } from "../../core/problem";
+import { postponeReloadWhile } from "../../core/reload/guards";
 import { bytes } from "../../core/size";
 import { t } from "../../words/console-tabs";
 import { LibraryApi } from "../applications/choice";
@@ -40,10 +41,9 @@ class Queue {
   private count = 0;
 
   constructor(private readonly api: Api) {
-    addEventListener(
-      "beforeunload",
-      (event) => this.uploads.some(({ problem }) => problem === undefined) && event.preventDefault(),
-    );
+    const isUploading = (): boolean => this.uploads.some(({ problem }) => problem === undefined);
+    postponeReloadWhile(isUploading);
+    addEventListener("beforeunload", (event) => isUploading() && event.preventDefault());
   }
 
   add(files: File[], metadata: Record<string, string> = {}): void {
@@ -101,7 +101,7 @@ class Queue {
       update({
         problem: problemOf(
           error instanceof ApiError
-            ? new Refusal(error.status, error.code?.toString(), error.message, error.action)
+            ? new Refusal(error.status, error.code?.toString(), error.message, error.remedy)
             : error,
         ),
       });

@@ -4,12 +4,15 @@ import type { Call, Client } from "@stoa/im";
 import { type JSX, render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { Icon } from "../../core/preact";
+import { postponeReloadWhile } from "../../core/reload/guards";
 import { t } from "../../words/contacts";
 import { failureText } from "../failure";
 import { Avatar, Note, useClient } from "../kit";
 import { effectOnOtherCalls } from "./other_calls";
 import { followSilence, ring } from "./ringtone";
 import type { openCall } from "./tab";
+
+postponeReloadWhile(() => document.querySelector(".ringing") !== null);
 
 /** The call is over, or another device was first. */
 const TOO_LATE = [1013, 3010];

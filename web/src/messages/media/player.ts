@@ -2,6 +2,7 @@
 
 import { h, setText } from "../../core/dom";
 import { setIcon } from "../../core/icons";
+import { postponeReloadWhile } from "../../core/reload/guards";
 import { durationText } from "../format";
 import { iconButton } from "../parts";
 import type { Attachment } from "./attachment";
@@ -11,6 +12,7 @@ import { t } from "../../words/messages-later";
 
 /** One plays at a time. */
 let playing: HTMLAudioElement | undefined;
+postponeReloadWhile(() => playing?.paused === false);
 
 /** Play and pause, a slider, and the duration or the time played. Nothing is fetched before play. */
 export function player(attachment: Attachment): HTMLElement {

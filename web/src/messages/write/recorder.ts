@@ -3,6 +3,7 @@
 import { h, setText, show } from "../../core/dom";
 import { setIcon } from "../../core/icons";
 import { keepAwake } from "../../core/media/wake_lock";
+import { postponeReloadWhile } from "../../core/reload/guards";
 import { CALL_OPENS_EVENT } from "../calls/show";
 import { durationText } from "../format";
 import { iconButton } from "../parts";
@@ -50,6 +51,7 @@ export class Recorder {
     const discard = iconButton("trash", t("discardVoice"), () => this.discard());
     this.element = h("div", { class: "chat-form recording", on: { keydown: ({ key }) => key === "Escape" && this.discard() } }, discard, this.time, this.send);
     show(this.element, false);
+    postponeReloadWhile(() => this.state !== "idle");
   }
 
   get hasRecording(): boolean {

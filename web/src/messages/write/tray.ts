@@ -3,6 +3,7 @@
 import type { Client } from "@stoa/im";
 import { h, show } from "../../core/dom";
 import { icon } from "../../core/icons";
+import { postponeReloadWhile } from "../../core/reload/guards";
 import { bytes } from "../../core/size";
 import { iconButton } from "../parts";
 import { t } from "../../words/messages-later";
@@ -30,6 +31,10 @@ export class Tray {
 
   /** Called when the user takes a file away. */
   removed = (): void => {};
+
+  constructor() {
+    postponeReloadWhile(() => this.count > 0);
+  }
 
   get count(): number {
     return this.chosen.size;
