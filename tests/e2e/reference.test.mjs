@@ -86,10 +86,6 @@ scenario("a link opens an operation with its parameters, its body and its respon
 
   await page.click("#createAsset .row summary");
   await page.waitForSelector("#createAsset .row .schema", { visible: true });
-
-  // A released link to a tag, whose operations are in several topics.
-  await page.goto(url("/docs/api#tag-streams"));
-  assert.match(await openedText(page, "listStreams"), /\/v1\/streams/);
 });
 
 extended("a search narrows the list, and a link leads out of it", shared, async ({ later }) => {

@@ -11,7 +11,7 @@ import { after } from "node:test";
 
 import { bundleWechat } from "../../../web/im/bundles.mjs";
 import { bundleExpo } from "../../conformance/adapters/typescript/bundle.mjs";
-import { Chatter, chatToken, enroll, ok, privately, signUp, text, words } from "../../harness/chat.mjs";
+import { Chatter, chatToken, enroll, ok, privately, signUp, words } from "../../harness/chat.mjs";
 import { download, sha256 } from "../../harness/files.mjs";
 import { codeBlocks, forNode } from "../../harness/guide.mjs";
 import { ROOT } from "../../harness/node.mjs";
@@ -86,7 +86,7 @@ for (const [system, service, declare] of [
 
       const heard = [];
       client.on("message", (_, message) => heard.push(words(message)));
-      await client.enter(id);
+      await client.channel(id).watch();
       phone.announce("suspend");
       await bob.send(user, "are you there?");
       const push = await pushes.next(token);
@@ -124,14 +124,16 @@ for (const [platform, Phone] of Object.entries(PHONES)) {
     const source = join(scratch(), "source");
     await writeFile(source, "a secret plan");
     const picked = await phone.pick(source);
+    const queueFile = async (file, name) =>
+      client.channel(id).queueMessage({ files: [{ blob: file.path ? await client.openFile(file) : file, name }] });
 
-    await client.queueFile(id, { path: picked }, "计划.txt");
+    await queueFile({ path: picked }, "计划.txt");
     const [{ content }] = await bob.has(id, 1);
     assert.equal(content.file.file.name, "计划.txt");
     assert.equal((await client.files.lookUp([content.file.file.id])).length, 1);
     assert.deepEqual([...(await client.directory.find("nobody & 无人")).people], []);
-    await assert.rejects(client.queueFile(id, { path: `${picked}-gone` }, "gone.txt"));
-    await assert.rejects(client.queueFile(id, new Blob(["x"]), "blob.txt"), /given as \{ path \}/);
+    await assert.rejects(queueFile({ path: `${picked}-gone` }, "gone.txt"));
+    await assert.rejects(queueFile(new Blob(["x"]), "blob.txt"), /given as \{ path \}/);
     await assert.rejects(app.openChat({ url: "chat.example", user }), /url must begin with/);
     await assert.rejects(app.openChat({ url, user: bob.user }), /is not logged in here/);
 
@@ -139,8 +141,8 @@ for (const [platform, Phone] of Object.entries(PHONES)) {
 
     // These two stay unsent.
     phone.announce("suspend");
-    await client.queueFile(id, { path: picked }, "again.txt");
-    await client.queue(id, text("a secret word"));
+    await queueFile({ path: picked }, "again.txt");
+    await client.channel(id).queueMessage({ text: "a secret word" });
     await writeFile(phone.realPath(picked), "");
     assert.equal(client.storeFailure, undefined);
     for (const secret of ["a secret plan", "a secret word", "refreshToken"])
@@ -149,7 +151,7 @@ for (const [platform, Phone] of Object.entries(PHONES)) {
     await client.erase();
     // A picker that returns after the logout.
     await writeFile(phone.realPath(picked), "a secret photo");
-    await assert.rejects(client.queueFile(id, { path: picked }, "late.txt"), /logged out/);
+    await assert.rejects(queueFile({ path: picked }, "late.txt"), /logged out/);
     await writeFile(phone.realPath(picked), "");
     assert.doesNotMatch(await everythingIn(folder), /a secret|refreshToken/);
     assert.equal(await app.loggedInUser(url), undefined);
@@ -172,16 +174,16 @@ scenario("wechat: a launch removes the downloads of all accounts, once", shared,
 scenario("an id may name its users in either order, but must name the sender", shared, async ({ later }) => {
   const { client, bob, user, id } = await meet("wechat", new WechatPhone(scratch()), later);
   const ofOthers = `c:${bob.user}:zoe`;
-  await client.send(ofOthers, text("astray"));
+  await assert.rejects(client.channel(ofOthers).sendMessage({ text: "astray" }));
   assert.ok(client.conversation(ofOthers).outgoing[0].failure);
 
   const unsorted = `c:${bob.user}:${user}`;
-  await client.enter(unsorted);
-  await client.send(unsorted, text("hello"));
+  await client.channel(unsorted).watch();
+  await client.channel(unsorted).sendMessage({ text: "hello" });
   await bob.send(user, "answer");
   await until("both messages", () => textsOf(client, unsorted).length === 2);
   assert.deepEqual(textsOf(client, id), ["hello", "answer"]);
-  client.read(unsorted);
+  await client.channel(unsorted).markRead();
   assert.equal(client.unread(), 0);
 });
 
@@ -235,7 +237,7 @@ extended("expo: a recalled text is in no file of the database", shared, async ({
   const folder = scratch();
   const { client, bob, user, id } = await meet("expo", new ExpoPhone(folder), later);
   const { seq } = await bob.send(user, `swordfish ${"and more ".repeat(900)}swordfish`);
-  await client.enter(id);
+  await client.channel(id).watch();
   await until("the text to be stored", async () => (await everythingIn(folder)).includes("swordfish"));
 
   await bob.ask({ withdraw: { conversation: id, seq } });
@@ -250,17 +252,17 @@ extended("wechat: with its storage full, the client shows all and keeps what is 
   // The mini program's own values leave about 80 kB.
   for (let index = 0; index < 10; index += 1) phone.wx.setStorageSync(`own ${index}`, "x".repeat(1_040_000));
 
-  await client.enter(id);
+  await client.channel(id).watch();
   const said = Array.from({ length: 15 }, (_, index) => `${index} ${"长".repeat(3_000)}`);
   for (const one of said) await bob.send(user, one);
   await until("all messages", () => textsOf(client, id).length === said.length);
   phone.announce("suspend");
-  await client.queue(id, text("written in a tunnel"));
+  await client.channel(id).queueMessage({ text: "written in a tunnel" });
   assert.equal(client.storeFailure, undefined);
 
   const next = later(await app.openChat({ url, user }));
   assert.equal(client.state.kind, "ended", "the earlier client of the account is closed");
-  await next.enter(id);
+  await next.channel(id).watch();
   await until("the unsent message to go out", () => textsOf(next, id).length > said.length);
   assert.deepEqual(textsOf(next, id), [...said, "written in a tunnel"]);
   assert.equal(next.storeFailure, undefined);

@@ -22,4 +22,7 @@ client.on("messages", () => {
   const sentBytes = client.conversation(conversation).outgoing[0]?.upload?.sentBytes;
   if (sentBytes !== undefined) console.log(JSON.stringify({ sentBytes, furtherBytes: bytesInUse() - atStart }));
 });
-if (path) await client.queueFile(conversation, { path: await phone.pick(path) }, "large.bin");
+if (path) {
+  const blob = await client.openFile({ path: await phone.pick(path) });
+  await client.channel(conversation).queueMessage({ files: [{ blob, name: "large.bin" }] });
+}

@@ -34,14 +34,12 @@ export class ApiError extends ChatError {
     /** The HTTP status; 0 when the server was not reached. */
     readonly status: number,
     code: number | undefined,
-    /** @deprecated Use `message`. */
-    readonly title: string,
-    /** @deprecated Use `remedy`. */
-    readonly action: string,
+    message: string,
+    remedy: string,
     retryAfterMs?: number,
     name = status === 0 ? "Unreachable" : "HttpError",
   ) {
-    super(name, code, title, action, retryAfterMs, name === "OutcomeUnknown");
+    super(name, code, message, remedy, retryAfterMs, name === "OutcomeUnknown");
   }
 }
 

@@ -1,7 +1,7 @@
 // The client that applications get: the model of `core_client.ts`, with a typed method for all that a user does.
 
 import { Channel, createChannel } from "./api/channel.js";
-import { checked, enumOf, invalid } from "./api/input.js";
+import { checked, enumOf, flagOf, invalid } from "./api/input.js";
 import { LinkRenewal } from "./api/link_renewal.js";
 import {
   readFriend,
@@ -20,20 +20,17 @@ import type * as Api from "./api/types.js";
 import { ChatError } from "./chat_error.js";
 import { type ClientOptions, Client as CoreClient } from "./core_client.js";
 import { Directory } from "./directory.js";
-import { canonicalId, groupIdOf, privateConversation } from "./ids.js";
+import { canonicalId, privateConversation } from "./ids.js";
 import { PersonalData } from "./personal_data.js";
 import type { CustomField } from "./schema/model.js";
 import { type Found, searchLocally } from "./search.js";
 import { LiveChats } from "./state/live.js";
-import { readMessage } from "./state/log.js";
-import { long, type Member, type Profile, type PushTarget, type PushTargetSpec, type RequestFields } from "./wire.js";
+import { long, type Profile, type PushTarget, type PushTargetSpec } from "./wire.js";
 
 export type { ClientOptions };
 
-/** The profiles or members of one request. */
+/** The profiles of one request. */
 const PAGE = 100;
-/** `members` fetches no more than this. */
-const MEMBERS_MAX = 10_000;
 
 /** One user's chat on one device. All methods reject with a `ChatError`. */
 export class Client extends CoreClient {
@@ -88,11 +85,8 @@ export class Client extends CoreClient {
   }
 
   /** Searches on the server, the newest message first. */
-  search(options: Api.SearchOptions): Api.Paged<Found>;
-  /** @deprecated Use `searchOffline`. */
-  search(words: string, id?: string): Promise<Found[]>;
-  search(wanted: Api.SearchOptions | string, id?: string): Api.Paged<Found> | Promise<Found[]> {
-    return typeof wanted === "string" ? this.searchOffline(wanted, id) : searchMessages(this, wanted);
+  search(options: Api.SearchOptions): Api.Paged<Found> {
+    return searchMessages(this, options);
   }
 
   /** Finds the messages on this device that contain all words of `query`, the newest first. */
@@ -177,7 +171,7 @@ export class Client extends CoreClient {
 
   /** Sets the user's presence on all devices. */
   async setPresence(status: Api.PresenceStatus, text = ""): Promise<void> {
-    await this.status(enumOf("STATUS", status) ?? "STATUS_ONLINE", text);
+    await this.announcePresence(enumOf("STATUS", status) ?? "STATUS_ONLINE", text);
   }
 
   /** Follows the presence of users, beside that of friends and peers. The event `presence` names who has changed. */
@@ -233,8 +227,7 @@ export class Client extends CoreClient {
 
   /** Reports another user to the moderators, who get the profile as this user sees it now. */
   async flagUser(user: string, options: Api.FlagOptions = {}): Promise<void> {
-    const { reason, comment } = checked(options, ["reason", "comment"]);
-    await this.reportUser(user, enumOf("REPORT_REASON", reason) ?? "REPORT_REASON_OTHER", comment);
+    await this.rest.ask("POST", "/reports", { user, ...flagOf(options) });
   }
 
   /** Unless `isFriend`, the request waits for an answer. `remark` is the user's own name for the friend. */
@@ -344,38 +337,6 @@ export class Client extends CoreClient {
 
   async revokeSession(id: string): Promise<void> {
     await this.request("deviceRemove", { session: id });
-  }
-
-  /**
-   * A page of the server's search, the newest first. While there is a `next`, pass it as `after` to search on.
-   * @deprecated Use `search`.
-   */
-  async searchServer(
-    words: string,
-    fields: Omit<RequestFields<"search">, "words"> = {},
-  ): Promise<{ found: Found[]; next: string }> {
-    const { messages = [], next = "" } = await this.request("search", { ...fields, words });
-    const found = messages.flatMap(({ conversation, message: wire }) =>
-      this.conversation(conversation)
-        .readable([readMessage(wire)])
-        .map((message) => ({ conversation, message })),
-    );
-    return { found, next };
-  }
-
-  /**
-   * The members, up to 10,000.
-   * @deprecated Use `channel.queryMembers`.
-   */
-  async members(group: string): Promise<Member[]> {
-    const members: Member[] = [];
-    let after = "";
-    do {
-      const page = await this.request("groupMemberList", { group: groupIdOf(group), after, limit: PAGE });
-      members.push(...(page.members ?? []));
-      after = page.next ?? "";
-    } while (after !== "" && members.length < MEMBERS_MAX);
-    return members;
   }
 
   private follows(followers: boolean, options: Api.PageOptions): Api.Paged<string> {

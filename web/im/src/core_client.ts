@@ -9,34 +9,24 @@ import { removePushTarget } from "./logout.js";
 import { type ClientOptions, Model } from "./model.js";
 import { PushTargets } from "./push_targets.js";
 import type { Rest } from "./rest.js";
-import type { EditOptions } from "./schema/request.js";
 import type { Changes } from "./state/changes.js";
 import type { Conversation, Outgoing } from "./state/conversation.js";
 import type { Message } from "./state/log.js";
+import type { Outbox } from "./state/outbox.js";
 import { beforeUpload, type NewFile } from "./state/outgoing_files.js";
 import type { Profiles } from "./state/profiles.js";
-import type { MessageReceipts } from "./state/receipts.js";
+import type { Receipts } from "./state/receipts.js";
 import type { Roster } from "./state/roster.js";
 import type { Scheduled } from "./state/scheduled.js";
 import type { Settings } from "./state/settings.js";
 import type { Threads } from "./state/threads.js";
+import type { Typing } from "./state/typing.js";
 import type { TimelineWindow } from "./state/window.js";
 import type { TimelineOptions } from "./state/windows.js";
 import type { Archive } from "./store/archive.js";
 import type { Store } from "./store/store.js";
 import { SharedSocket } from "./tabs/browser.js";
-import type {
-  Body,
-  Content,
-  Group,
-  Long,
-  Options,
-  ReportReason,
-  RequestFields,
-  RequestName,
-  Responses,
-  Status,
-} from "./wire.js";
+import type { Body, Content, Group, Options, RequestFields, RequestName, Responses, Status } from "./wire.js";
 
 export type { ClientOptions };
 
@@ -56,6 +46,12 @@ export class Client {
   readonly files: Files;
   readonly calls: Calls;
   readonly pushTargets: PushTargets;
+  /** The messages that wait for the server. This and the next two take canonical ids. @internal */
+  readonly outbox: Outbox;
+  /** The read marks. @internal */
+  readonly receipts: Receipts;
+  /** Who is typing. @internal */
+  readonly typing: Typing;
   /** The stored messages, for `searchLocally`. @internal */
   readonly archive: Archive;
   /** The REST API, for what has no method here and no frame on the socket. */
@@ -96,6 +92,9 @@ export class Client {
     this.threads = model.threads;
     this.scheduled = model.scheduled;
     this.changes = model.changes;
+    this.outbox = model.outbox;
+    this.receipts = model.receipts;
+    this.typing = model.typing;
     this.files = model.files;
     this.calls = model.calls;
     this.rest = model.rest;
@@ -271,82 +270,14 @@ export class Client {
     return this.model.conversations.refresh(canonicalId(id));
   }
 
-  /** @deprecated Use `directChannel`. */
-  privateWith(user: string): Conversation {
-    return this.conversation(privateConversation(this.user, user));
-  }
-
   /** Opens a view's own window of a conversation or thread. Stored messages show at once. Close it with the view. */
   openTimeline(id: string, options: TimelineOptions = {}): TimelineWindow {
     return this.model.windows.open(id, options);
   }
 
-  /**
-   * Keeps the messages of a conversation here until `leave`. Stored ones show at once; it resolves with the newest.
-   * @deprecated Use `channel.watch`.
-   */
-  enter(id: string): Promise<void> {
-    return this.model.windows.enter(id);
-  }
-
-  /**
-   * As `enter`, but with the messages around a search hit, a quote or a pin. It resolves with that message, if the user
-   * can see it. `older` and `newer` add pages, and `enter` goes back to the newest.
-   * @deprecated Use `channel.watch`.
-   */
-  jump(id: string, seq: Long): Promise<Message | undefined> {
-    return this.model.windows.jump(id, Number(seq));
-  }
-
-  /**
-   * The conversation is not shown any more.
-   * @deprecated Use `channel.watch`.
-   */
-  leave(id: string): void {
-    this.model.windows.leave(id);
-    this.typing(id, false);
-  }
-
-  /**
-   * Adds a page of older messages; false when there are none, or no room for more.
-   * @deprecated Use `channel.watch`.
-   */
-  async older(id: string): Promise<boolean> {
-    return this.conversation(id).shared?.older() ?? false;
-  }
-
-  /**
-   * Adds a page of newer messages after a `jump`, with some of `timeline(root)`; false when the newest is here.
-   * @deprecated Use `channel.watch`.
-   */
-  async newer(id: string, root?: number): Promise<boolean> {
-    return this.conversation(id).shared?.newer(root) ?? false;
-  }
-
-  /**
-   * Sends until it is acknowledged or refused for good; what is refused stays in `outgoing` with the reason. A `cmid`
-   * that was kept makes it safe to send again after a restart.
-   * @deprecated Use `channel.sendMessage`.
-   */
-  async send(id: string, content: Content, options: Options = {}, cmid = this.newCmid()): Promise<void> {
-    await this.queue(id, content, options, cmid);
-    await this.model.outbox.settled(cmid);
-  }
-
-  /**
-   * As `send`, but resolves as soon as the message is in the store, also offline, or has a `failure`.
-   * @deprecated Use `channel.queueMessage`.
-   */
-  queue(id: string, content: Content, options: Options = {}, cmid = this.newCmid()): Promise<Outgoing> {
+  /** Queues a message in the wire's form. It resolves once that is in the store, or has a `failure`. @internal */
+  queueContent(id: string, content: Content, options: Options = {}, cmid = this.newCmid()): Promise<Outgoing> {
     return this.addOutgoing(id, { cmid, content, options });
-  }
-
-  /**
-   * Queues a file, which is uploaded and then sent. Later messages of the conversation wait for it.
-   * @deprecated Use `channel.queueMessage`.
-   */
-  queueFile(id: string, blob: Blob, name: string, options: Options = {}): Promise<Outgoing> {
-    return this.queueFiles(id, "", [{ blob, name, voiceMs: 0 }], options);
   }
 
   /** Queues one message of a text and 1 to 10 files. One file without a text becomes a message of that file's kind. */
@@ -360,130 +291,9 @@ export class Client {
     return this.model.outbox.settled(cmid);
   }
 
-  /**
-   * Sends what was refused once more, with the same `cmid`.
-   * @deprecated Use `channel.retryMessage`.
-   */
-  async resend(_id: string, cmid: string): Promise<void> {
-    this.model.outbox.resend(cmid);
-    await this.model.outbox.settled(cmid);
-  }
-
-  /**
-   * Gives up a message that waits or was refused. False if the server may have it: it then appears as any other.
-   * @deprecated Use `channel.discardMessage`.
-   */
-  discard(_id: string, cmid: string): boolean {
-    return this.model.outbox.discard(cmid);
-  }
-
-  /**
-   * Everything here was read, except the replies in threads.
-   * @deprecated Use `channel.markRead`.
-   */
-  read(id: string): void {
-    this.model.receipts.read(canonicalId(id));
-  }
-
-  /**
-   * Asks who has read and received a message. A reply is read in its thread.
-   * @deprecated Use `channel.getReceipts`.
-   */
-  receipts(id: string, seq: Long): Promise<MessageReceipts> {
-    return this.model.receipts.of(canonicalId(id), Number(seq));
-  }
-
-  /**
-   * Reports that the user is typing, or has stopped. Call it on every key; it is sent every 4 s.
-   * @deprecated Use `channel.keystroke`.
-   */
-  typing(id: string, on: boolean): void {
-    this.model.typing.typing(canonicalId(id), on);
-  }
-
   /** Who writes there now. */
   writing(id: string): string[] {
     return this.model.typing.writing(canonicalId(id));
-  }
-
-  /**
-   * Like the four after it, this shows at once, waits in the store, and resolves when the server has it.
-   * @deprecated Use `channel.updateMessage`.
-   */
-  edit(id: string, seq: Long, content: Content, options?: EditOptions): Promise<void> {
-    return this.changes.make(id, { kind: "edit", seq: Number(seq), content, options });
-  }
-
-  /** @deprecated Use `channel.recallMessage`. */
-  recall(id: string, seq: Long): Promise<void> {
-    return this.changes.make(id, { kind: "recall", seq: Number(seq) });
-  }
-
-  /**
-   * Deletes a message for the user alone.
-   * @deprecated Use `channel.deleteMessage`.
-   */
-  hide(id: string, seq: Long): Promise<void> {
-    return this.changes.make(id, { kind: "hide", seq: Number(seq) });
-  }
-
-  /** @deprecated Use `channel.sendReaction`. */
-  react(id: string, seq: Long, reaction: string, remove = false): Promise<void> {
-    return this.changes.make(id, { kind: "react", seq: Number(seq), reaction, on: !remove });
-  }
-
-  /**
-   * Pins a message for all members, or no longer.
-   * @deprecated Use `channel.pinMessage`.
-   */
-  pin(id: string, seq: Long, on = true): Promise<void> {
-    return this.changes.make(id, { kind: "pin", seq: Number(seq), on });
-  }
-
-  /**
-   * Reports another user's message to the moderators.
-   * @deprecated Use `channel.flagMessage`.
-   */
-  async report(id: string, seq: Long, reason: ReportReason, comment = ""): Promise<void> {
-    await this.rest.ask("POST", "/reports", { conversation: canonicalId(id), seq: String(seq), reason, comment });
-  }
-
-  /**
-   * Reports another user to the moderators, who get the profile as this user sees it now.
-   * @deprecated Use `flagUser`.
-   */
-  async reportUser(user: string, reason: ReportReason, comment = ""): Promise<void> {
-    await this.rest.ask("POST", "/reports", { user, reason, comment });
-  }
-
-  /**
-   * Sets the user's own name.
-   * @deprecated Use `updateUser`.
-   */
-  async rename(name: string): Promise<void> {
-    await this.request("profileSet", { name });
-    this.profiles.saw({ ...this.profiles.of(this.user), user: this.user, name });
-  }
-
-  /**
-   * Creates a group and returns its conversation. Rules that are left out are those of its kind.
-   * @deprecated Use `createChannel`.
-   */
-  async createGroup(
-    name: string,
-    members: string[],
-    kind = "GROUP_KIND_PRIVATE",
-    rules?: Group["rules"],
-  ): Promise<string> {
-    const groupCreate = { kind, name, members, ...(rules && { rules }), key: this.newCmid() };
-    const group = await this.model.link.ask<Group>({ groupCreate }, true);
-    this.groups.set(group.id, group);
-
-    const conversation = this.model.conversations.get(group.conversation);
-    conversation.title = group.name ?? "";
-    conversation.confirm({ listed: true });
-    this.model.conversations.stale.add(conversation.id);
-    return group.conversation;
   }
 
   /** What is known of a group; it is fetched if it is not here. */
@@ -491,11 +301,8 @@ export class Client {
     return this.model.group(groupIdOf(id));
   }
 
-  /**
-   * Sets the user's presence on all devices.
-   * @deprecated Use `setPresence`.
-   */
-  async status(status: Status, text = ""): Promise<void> {
+  /** Sets the user's presence on all devices, and again in each new session. @internal */
+  async announcePresence(status: Status, text: string): Promise<void> {
     this.model.presence = { status, text };
     await this.request("presenceSet", { status, text });
   }

@@ -3,7 +3,6 @@
 // A string that is base64 in its standard, padded form means bytes, unless `isText` is set. Any other string is text.
 // Either way, a reader of JSON gets the very string that was sent.
 
-import { LEVEL_TEXTS } from "./repetition.js";
 import type { Custom } from "./schema/model.js";
 import type { Body } from "./wire.js";
 
@@ -30,19 +29,13 @@ export function base64Of(bytes: Uint8Array): string {
   return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
 }
 
-/** A request whose custom content a server at this level reads as it is meant. */
-export function withCustomText(body: Body, level: number): Body {
+/** A request in which custom data that is text is marked as such. */
+export function withCustomText(body: Body): Body {
   return JSON.parse(JSON.stringify(body), (key, value) =>
-    key === "content" && value?.custom ? { ...value, custom: forLevel(value.custom, level) } : value,
+    key === "content" && value?.custom && isText(value.custom)
+      ? { ...value, custom: { ...value.custom, isText: true } }
+      : value,
   );
-}
-
-function forLevel(custom: Custom, level: number): Custom {
-  if (level >= LEVEL_TEXTS) return isText(custom) ? { ...custom, isText: true } : custom;
-
-  // An older server knows only base64, in any of its forms.
-  const { isText: isMarked, ...rest } = custom;
-  return isMarked === true ? { ...rest, data: base64Of(new TextEncoder().encode(rest.data)) } : rest;
 }
 
 function isText({ data = "", isText: isMarked }: Custom): boolean {

@@ -24,6 +24,9 @@ const REQUESTS_MAX = 512;
 const IN_FLIGHT_MAX = 32;
 /** The longest `rid`. A tab that relays a frame gives it another one. */
 const RID_MAX = 2 ** 31 - 1;
+/** The feature level of Stoa 0.5.0. A cluster below it would ignore parts of requests, such as a text's files. */
+const LEVEL_MIN = 6;
+const FEATURE_NOT_YET = 5011;
 const REQUEST_TOO_LARGE = 1011;
 const RETRY_MIN_MS = 200;
 /** How often a refused request is repeated when the server invites to; messages are repeated for ever. */
@@ -68,8 +71,8 @@ export interface LinkEvents {
   state(state: LinkState): void;
   connected(connected: Connected): void;
   push(push: Push): void;
-  /** Adapts a request to the feature level of the server that gets it. */
-  encode?(body: Body, level: number): Body;
+  /** Puts a request into the form in which it is sent. */
+  encode?(body: Body): Body;
 }
 
 interface Request {
@@ -94,8 +97,6 @@ interface Request {
 /** One session with the server, over as many sockets as it takes. */
 export class Link {
   state: LinkState = { kind: "idle" };
-  /** The cluster's feature level at the latest connect. */
-  level = 0;
   /** How far the server's clock is ahead of this device's. */
   clockOffsetMs = 0;
   private failure: LinkFailure | undefined;
@@ -296,7 +297,7 @@ export class Link {
 
   /** An attempt may have taken effect. The request fails if a repetition could take effect again. */
   private mayRepeat(request: Request): boolean {
-    const repetition = repetitionOf(request.body, this.level);
+    const repetition = repetitionOf(request.body);
     request.isInDoubt ||= repetition !== "safe";
     if (repetition === "harmful") request.fail(outcomeUnknown());
     return repetition !== "harmful";
@@ -374,6 +375,7 @@ export class Link {
 
   private entered(connected: Connected): void {
     if (connected.user !== (this.user ?? connected.user)) return this.endAsWrongUser(connected.user);
+    if ((connected.featureLevel ?? 0) < LEVEL_MIN) return this.leaveOldServer();
     if (connected.resumed !== true) {
       this.handled = 0;
       this.acked = 0;
@@ -382,7 +384,6 @@ export class Link {
     this.inFlightMax = Math.min(IN_FLIGHT_MAX, connected.limits?.requestsInFlight ?? IN_FLIGHT_MAX);
     this.frameBytesMax = connected.limits?.frameBytes ?? Number.POSITIVE_INFINITY;
     this.rates = new RateLimits(connected.limits);
-    this.level = connected.featureLevel ?? 0;
     if (connected.serverTime !== undefined) this.clockOffsetMs = long(connected.serverTime) - this.host.now();
     this.failure = undefined;
 
@@ -395,6 +396,13 @@ export class Link {
     this.become({ kind: "online" });
     this.events.connected(connected);
     this.flow();
+  }
+
+  /** The link keeps trying, since the server may be upgraded, and what waits is kept for that. */
+  private leaveOldServer(): void {
+    const message = "The server is too old: this client needs Stoa 0.5.0 at feature level 6.";
+    this.closing = { reason: { code: FEATURE_NOT_YET, name: "FeatureNotYet", message } };
+    this.drop();
   }
 
   private watch(every: number): void {
@@ -448,7 +456,7 @@ export class Link {
       const request = this.takeNext();
       if (request === undefined) return;
 
-      request.body = withKey(this.events.encode?.(request.body, this.level) ?? request.body, this.level, () => newKey(this.host));
+      request.body = withKey(this.events.encode?.(request.body) ?? request.body, () => newKey(this.host));
       // The server would close the socket, and the next one too.
       const bytes = frameBytes(request.body);
       if (bytes > this.frameBytesMax) {

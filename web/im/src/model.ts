@@ -8,7 +8,6 @@ import { Files } from "./files/files.js";
 import type { Host } from "./host.js";
 import { Link } from "./link.js";
 import { Pacer } from "./pacer.js";
-import { LEVEL_KEYS } from "./repetition.js";
 import { isError } from "./request_error.js";
 import { Rest } from "./rest.js";
 import { Arrivals } from "./state/arrivals.js";
@@ -405,9 +404,9 @@ export class Model {
 
   private pushedMessage(id: string, message: Message, senderRead: Long | undefined): void {
     const { peer } = this.conversations.get(id);
-    // A server that says nothing of the sender's cursor has moved it, unless it is an older one.
-    const read = this.link.level >= LEVEL_KEYS ? long(senderRead ?? message.seq) : undefined;
-    this.takeMessage(id, message, this.outbox.settle(message), read);
+    this.outbox.settle(message);
+    // A server that says nothing of the sender's cursor has moved it.
+    this.takeMessage(id, message, long(senderRead ?? message.seq));
 
     if (message.sender !== this.context.user) {
       this.typing.wrote(id, message.sender, false);
@@ -418,25 +417,22 @@ export class Model {
 
   private sent(id: string, message: Message, isDuplicate: boolean): void {
     const conversation = this.conversations.get(id);
-    // The push or the sync says how far it has read.
-    const read = this.link.level >= LEVEL_KEYS ? 0 : undefined;
 
-    // An earlier attempt was stored, and may have been changed since.
-    if (!isDuplicate) this.takeMessage(id, message, true, read);
+    // The push or the sync says how far it has read. A duplicate was stored earlier, and may have been changed since.
+    if (!isDuplicate) this.takeMessage(id, message, 0);
     else if (message.seq > conversation.head) this.conversations.stale.add(id);
     else this.history.gap(conversation);
   }
 
-  /** `senderRead` is the sender's cursor after the message; undefined if the server is too old to say. */
-  private takeMessage(id: string, message: Message, isFromOutbox: boolean, senderRead: number | undefined): void {
+  /** `read` is the sender's cursor after the message. */
+  private takeMessage(id: string, message: Message, read: number): void {
     const conversation = this.conversations.get(id);
     const { head, countsUnread, group } = conversation;
     const { seq, sender, thread } = message;
-    const read = senderRead ?? this.guessSenderRead(conversation, message, isFromOutbox);
 
     this.history.offer(conversation, message);
     conversation.saw(message);
-    if (read !== undefined && sender !== "") {
+    if (sender !== "") {
       if (thread !== undefined) conversation.threadCursor(thread, sender, read);
       else if (sender === this.context.user) this.ownRead(conversation, read);
       else conversation.cursor(sender, { read, delivered: read });
@@ -447,24 +443,11 @@ export class Model {
 
     // Only the server knows the title of a new conversation, what a gap holds, and which threads the user follows.
     const isUncertain = head === 0 || seq > head + 1 || thread !== undefined || countsUnread === undefined;
-    const isCursorUnknown = read === undefined && (sender === this.context.user || sender === conversation.peer);
-    if ((isUncertain || isCursorUnknown) && seq > head) this.conversations.stale.add(id);
+    if (isUncertain && seq > head) this.conversations.stale.add(id);
     if (countsUnread === undefined && group !== undefined) this.learnKind(this.group(group));
 
     this.conversations.changed(id);
     this.arrivals.offer(conversation, message);
-  }
-
-  /** On an older server, a message reads all before it unless it was scheduled. Undefined where that may matter. */
-  private guessSenderRead(
-    conversation: Conversation,
-    { seq, sender, thread }: Message,
-    isFromOutbox: boolean,
-  ): number | undefined {
-    const isOwn = sender === this.context.user;
-    const hadReadAll =
-      (isOwn ? conversation.confirmed.read : (conversation.cursors.get(sender)?.read ?? -1)) >= seq - 1;
-    return isFromOutbox || (hadReadAll && thread === undefined) ? seq : undefined;
   }
 
   private ownRead(conversation: Conversation, seq: number): void {
@@ -601,7 +584,6 @@ function contextOf(user: string, host: Host, link: Link, events: Events, storage
     archive: new Archive(storage),
     order: new OutboxOrder(host),
     serverNow: () => link.serverNow(),
-    level: () => link.level,
     request: (name, fields) => link.ask({ [name]: fields }),
     requestInBackground: (name, fields) => link.askInBackground({ [name]: fields }),
   };

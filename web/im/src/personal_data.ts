@@ -5,8 +5,6 @@ import type { Rest } from "./rest.js";
 import { type Long, long } from "./wire.js";
 
 const RATE_LIMITED = 1012;
-const ACCOUNT_NOT_FOUND = 3001;
-const FEATURE_NOT_YET = 5011;
 
 /** The user's newest export. Times are in milliseconds since 1970. */
 export type DataExport =
@@ -56,19 +54,10 @@ export class PersonalData {
 
   /**
    * Deletes the account, and erases its messages and files for everybody. That cannot be undone. The connection then
-   * ends, and `client.erase()` clears the device. A server that cannot erase yet refuses with the code 5011.
+   * ends, and `client.erase()` clears the device.
    */
   async eraseAccount(): Promise<void> {
-    // A server of 0.3.0 would only delete. It lacks this route, which a later one refuses to users.
-    await this.rest.ask("GET", "/erasures").catch((error: unknown) => {
-      if (error instanceof ApiError && error.code === ACCOUNT_NOT_FOUND) throw error;
-      if (!hasStatus(error, 403))
-        throw hasStatus(error, 404) ? cannotErase("The server cannot erase accounts yet.") : error;
-    });
-
-    const { erasure } = await this.rest.ask<{ erasure?: object }>("DELETE", `${this.path}?erase=true`);
-    if (erasure === undefined)
-      throw cannotErase("The account is deleted, but an older node has not erased its messages.");
+    await this.rest.ask("DELETE", `${this.path}?erase=true`);
   }
 
   private read({ state, requestedAt: at, url = "", bytes, expiresAt, error = "" }: WireExport): DataExport {
@@ -84,9 +73,4 @@ export class PersonalData {
 
 function hasStatus(error: unknown, status: number): boolean {
   return error instanceof ApiError && error.status === status;
-}
-
-function cannotErase(title: string): ApiError {
-  const remedy = "Ask the operator to upgrade the server, and to erase the account.";
-  return new ApiError(501, FEATURE_NOT_YET, title, remedy, undefined, "FeatureNotYet");
 }

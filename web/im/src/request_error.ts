@@ -9,14 +9,13 @@ export class RequestError extends ChatError {
 
   constructor(
     code: number,
-    /** @deprecated Use `name`. */
-    readonly errorName: string,
+    name: string,
     message: string,
     readonly isOutcomeUnknown = false,
     remedy?: string,
     retryAfterMs?: number,
   ) {
-    super(errorName, code, message, remedy, retryAfterMs);
+    super(name, code, message, remedy, retryAfterMs);
   }
 }
 

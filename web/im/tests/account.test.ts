@@ -39,9 +39,9 @@ test("refreshing hands in the refresh token, logging out the access token", asyn
 test("a refusal is told in the server's words, and no server as such", async () => {
   const problem = { code: 3040, title: "t", detail: "the user or the password is wrong", action: "Check both." };
   const wrong = answering(401, JSON.stringify(problem));
-  await assert.rejects(refresh(wrong.host, "http://x", LOGIN), (error) => error instanceof ApiError && error.status === 401 && error.code === 3040 && error.title === problem.detail);
+  await assert.rejects(refresh(wrong.host, "http://x", LOGIN), (error) => error instanceof ApiError && error.status === 401 && error.code === 3040 && error.message === problem.detail);
   const broken = answering(502, "<html>");
-  await assert.rejects(refresh(broken.host, "http://x", LOGIN), { title: "HTTP 502" });
+  await assert.rejects(refresh(broken.host, "http://x", LOGIN), { message: "HTTP 502" });
   const away = answering(0, "");
   await assert.rejects(refresh(away.host, "http://x", LOGIN), { status: 0 });
 });

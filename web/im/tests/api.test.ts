@@ -20,7 +20,6 @@ const HOUR_MS = 3_600_000;
 
 function newServer(id?: string): Server {
   const server = new Server(id);
-  server.connected = { featureLevel: 6 };
   return server;
 }
 
@@ -190,31 +189,22 @@ test("watchPresence rejects if the server refuses, or if there is no room for al
   await assert.rejects(served(server, client.watchPresence(crowd)), { name: "TooMuch" });
 });
 
-test("custom data goes as text unless it is bytes, and as base64 to an older server", async () => {
-  const sentAt = async (featureLevel: number) => {
-    const server = new Server();
-    server.connected = { featureLevel };
-    const client = await server.open();
-    for (const data of ["abcd", { é: 1 }, Uint8Array.of(255, 0).buffer, Uint8Array.of(1, 255, 0).subarray(1)])
-      await served(server, client.channel(CHAT).sendMessage({ custom: { kind: "k", data } }));
-    for (const data of ["/wA=", "order_42"]) await served(server, client.send(CHAT, { custom: { kind: "k", data } }));
-    return server.got("send").map(({ content }) => content.custom);
-  };
+test("custom data goes as text unless it is bytes", async () => {
+  const server = new Server();
+  const client = await server.open();
+  for (const data of ["abcd", { é: 1 }, Uint8Array.of(255, 0).buffer, Uint8Array.of(1, 255, 0).subarray(1)])
+    await served(server, client.channel(CHAT).sendMessage({ custom: { kind: "k", data } }));
+  for (const data of ["/wA=", "order_42"])
+    await served(server, client.channel(CHAT).sendMessage({ content: { custom: { kind: "k", data } } }));
 
-  const sent = await sentAt(6);
+  const sent = server.got("send").map(({ content }) => content.custom);
   assert.deepEqual(
     sent.map(({ data, isText }) => `${isText ? "text" : "bytes"} ${data}`),
     ["text abcd", 'text {"é":1}', "bytes /wA=", "bytes /wA=", "bytes /wA=", "text order_42"],
   );
   assert.deepEqual([...customBytes(sent[2])], [255, 0]);
   assert.equal(customText(sent[2]), undefined);
-
-  const older = await sentAt(5);
-  assert.deepEqual(
-    older.map(({ data, isText }) => isText ?? data),
-    ["YWJjZA==", "eyLDqSI6MX0=", "/wA=", "/wA=", "/wA=", "order_42"],
-  );
-  assert.deepEqual(older.slice(0, 2).map(customText), ["abcd", '{"é":1}']);
+  assert.deepEqual(sent.slice(0, 2).map(customText), ["abcd", '{"é":1}']);
 });
 
 test("a list has one page or all of them, and goes past empty ones", async () => {
@@ -237,7 +227,6 @@ test("a list has one page or all of them, and goes past empty ones", async () =>
   const users = [];
   for await (const { user } of client.channel("club").queryMembers()) users.push(user);
   assert.deepEqual(users, ["bob", "cyd"]);
-  assert.equal((await client.members("g:club")).length, 2);
 });
 
 test("a text with files is one message, which goes on after a restart and uploads again what was lost", async () => {
@@ -288,7 +277,7 @@ test("another tab shows a text with files, and can take it back", async () => {
   );
 });
 
-test("a file that 0.4.0 has left in the store is sent, and an older server gets no text with files", async () => {
+test("a file that 0.4.0 has left in the store is sent", async () => {
   const server = new Server();
   const fileServer = new FileServer(server);
   fileServer.files.set("a.png", "");
@@ -301,11 +290,7 @@ test("a file that 0.4.0 has left in the store is sent, and an older server gets 
     new Map<string, string | Blob>().set("outbox/messages/AA==", row).set(`${FILES}AA==`, new Blob(["png"])),
   );
 
-  const client = await server.open({ store });
-  const files = [{ blob: new Blob(["b"]), name: "b" }];
-  await assert.rejects(served(server, client.channel(CHAT).sendMessage({ text: "Look", files })), {
-    name: "FeatureNotYet",
-  });
+  await server.open({ store });
   assert.deepEqual(fileServer.uploads, []);
   assert.deepEqual(
     server.got("send").map((send) => send.content),

@@ -9,7 +9,6 @@ import { FakeHost } from "./fake";
 const LIMITS = { framesPerSecond: 20, framesBurst: 60, sendsPerSecond: 5, sendsBurst: 20 };
 const STEP_MS = 50;
 
-const text = (words: string | number): { text: { text: string } } => ({ text: { text: String(words) } });
 const range = (count: number): number[] => Array.from({ length: count }, (_, n) => n);
 
 /** Answers a client's requests in steps of time, and refuses those beyond the rate limits. */
@@ -82,7 +81,7 @@ class Server {
 
 test("messages that were written offline are stored in order, and none is refused for its rate", async () => {
   const server = new Server();
-  for (const n of range(60)) void server.client.send("c:ada:bob", text(n));
+  for (const n of range(60)) void server.client.channel("c:ada:bob").sendMessage({ text: String(n) });
   await server.connect();
   await server.run(10_000);
   assert.deepEqual(server.stored, range(60).map(String));
@@ -94,8 +93,8 @@ test("a message that is repeated holds up its own conversation only, and one tha
   server.errors.set("first", [{ retryAfterMs: 1_000 }, { unknown: true }]);
   server.errors.set("refused", [{ message: "no ads" }]);
   await server.connect();
-  for (const words of ["first", "refused", "last"]) void server.client.send("c:ada:bob", text(words));
-  void server.client.send("g:team", text("elsewhere"));
+  for (const words of ["first", "refused", "last"]) void server.client.channel("c:ada:bob").queueMessage({ text: words });
+  void server.client.channel("g:team").sendMessage({ text: "elsewhere" });
   await server.run(3_000);
   assert.deepEqual(server.stored, ["elsewhere", "first", "last"]);
 });
@@ -104,7 +103,7 @@ test("after a first sync of many conversations a message leaves at once, and eve
   const server = new Server(700);
   await server.connect();
   await server.run(5_000);
-  void server.client.send("c:ada:peer0", text("on it"));
+  void server.client.channel("c:ada:peer0").sendMessage({ text: "on it" });
   await server.run(STEP_MS);
   assert.deepEqual(server.stored, ["on it"]);
 
@@ -115,7 +114,7 @@ test("after a first sync of many conversations a message leaves at once, and eve
 test("reading many conversations at once loses no receipt", async () => {
   const server = new Server(700);
   await server.connect();
-  for (const { id } of server.client.list()) server.client.read(id);
+  for (const { id } of server.client.list()) server.client.receipts.read(id);
   await server.run(40_000);
   assert.equal(server.read.size, 700);
 });

@@ -7,13 +7,14 @@ import type { HttpRequest } from "../src/files/transport";
 import { words } from "../src/state/log";
 import { MemoryStore, type Store } from "../src/store/store";
 import { CHAT, Server, TabStores, text } from "./server";
+import { showEnd } from "./windows";
 
 const ignore = (): void => {};
 const shown = (client: Client): string[] => client.conversation(CHAT).timeline().map(words);
 
 async function entered(server: Server, store?: Store): Promise<Client> {
   const client = await server.open({ store });
-  client.enter(CHAT).catch(ignore);
+  showEnd(client, CHAT).catch(ignore);
   await server.run();
   return client;
 }
@@ -38,21 +39,21 @@ test("changes made offline show at once and after a restart, and then reach the 
   const expected = [["Message withdrawn", "typo", "yes?"], { "+1": 1 }, true, true, 0, "half a"];
   const { settings, scheduled } = first;
   const made = [
-    first.recall(CHAT, 1),
-    first.edit(CHAT, 2, text("typo")),
-    first.react(CHAT, "3", "+1"),
+    first.channel(CHAT).recallMessage(1),
+    first.channel(CHAT).updateMessage(2, { text: "typo" }),
+    first.channel(CHAT).sendReaction(3, "+1"),
     settings.pin(CHAT, true),
     settings.mute(CHAT, true),
   ];
   for (const change of [...made, scheduled.add(CHAT, 9_000_000, text("later"))]) change.catch(ignore);
-  first.read(CHAT);
+  first.receipts.read(CHAT);
   settings.draft(CHAT, "half a");
   assert.deepEqual(look(first), expected);
   await first.close();
 
   const second = await entered(server, store);
   assert.deepEqual([look(second), second.scheduled.messages.length], [expected, 1]);
-  assert.deepEqual(await second.search("wrong"), []);
+  assert.deepEqual(await second.searchOffline("wrong"), []);
 
   await server.heal(second);
   assert.deepEqual(look(second), expected);
@@ -66,14 +67,14 @@ test("a refused change is rolled back, and its refusal goes to who awaits it or 
   const store = new MemoryStore();
   const first = await entered(server, store);
 
-  const refusal = assert.rejects(first.edit(CHAT, 1, text("new")), { errorName: "TooLate" });
+  const refusal = assert.rejects(first.channel(CHAT).updateMessage(1, { text: "new" }), { name: "TooLate" });
   assert.deepEqual(shown(first), ["new"]);
   await server.run();
   await refusal;
   assert.deepEqual([shown(first), first.changes.list()], [["old"], []]);
 
   server.cut();
-  first.edit(CHAT, 1, text("newer")).catch(ignore);
+  first.channel(CHAT).updateMessage(1, { text: "newer" }).catch(ignore);
   await first.close();
   await server.heal();
   const second = await entered(server, store);
@@ -88,8 +89,12 @@ test("edits that the server keeps deferring hold up neither a recall nor other c
   server.responses.set("edit", { error: { code: 3061, name: "CallbackUnavailable", retryAfterMs: 500 } });
   const client = await entered(server, new MemoryStore());
 
-  const made = [client.edit(CHAT, 1, text("a")), client.edit(CHAT, 2, text("b")), client.edit(CHAT, 2, text("c"))];
-  made.push(client.recall(CHAT, 1), client.settings.mute(CHAT, true));
+  const made = [
+    client.channel(CHAT).updateMessage(1, { text: "a" }),
+    client.channel(CHAT).updateMessage(2, { text: "b" }),
+    client.channel(CHAT).updateMessage(2, { text: "c" }),
+  ];
+  made.push(client.channel(CHAT).recallMessage(1), client.settings.mute(CHAT, true));
   await server.run(15_000);
   assert.deepEqual(
     [server.got("withdraw").length, server.got("conversationSet").length, client.changes.list().length],
@@ -113,16 +118,19 @@ test("what waits can be taken back, and what the server may have says so", async
   const server = serverWith("hello");
   server.responses.set("send", undefined);
   const client = await entered(server, new MemoryStore());
-  const tried = await client.queue(CHAT, text("perhaps sent"));
+  const tried = await client.channel(CHAT).queueMessage({ text: "perhaps sent" });
   await server.run();
   server.cut();
 
-  const { cmid } = await client.queue(CHAT, text("angry words"));
-  void client.recall(CHAT, 1);
-  client.read(CHAT);
+  const { cmid } = await client.channel(CHAT).queueMessage({ text: "angry words" });
+  void client.channel(CHAT).recallMessage(1);
+  client.receipts.read(CHAT);
   void client.scheduled.add(CHAT, 1, text("overdue"), {}, "a2V5");
   void client.scheduled.cancel("a2V5");
-  assert.deepEqual([client.discard(CHAT, cmid), client.discard(CHAT, tried.cmid)], [true, false]);
+  assert.deepEqual(
+    [client.channel(CHAT).discardMessage(cmid), client.channel(CHAT).discardMessage(tried.cmid)],
+    [true, false],
+  );
   for (const { id, kind } of client.changes.list()) assert.ok(kind === "cancelScheduled" || client.changes.discard(id));
   assert.deepEqual([shown(client), client.unread(), client.scheduled.messages], [["hello"], 1, []]);
 
@@ -138,7 +146,7 @@ test("a change keeps its key and the time of its message over a cut, and does no
   const at = String(server.messages[0]?.at);
   server.responses.set("withdraw", undefined);
   const client = await entered(server);
-  client.recall(CHAT, 1).catch(ignore);
+  client.channel(CHAT).recallMessage(1).catch(ignore);
   await server.run();
 
   server.cut();
@@ -151,22 +159,17 @@ test("a change keeps its key and the time of its message over a cut, and does no
   assert.deepEqual([first?.asOf, second?.asOf, second?.key, shown(client)], [at, at, first?.key, ["another"]]);
 });
 
-test("after a restore of a server that cannot check the time, a change of a message fails and a setting goes on", async () => {
+test("after a restore, a change of a message whose time is unknown fails and a setting goes on", async () => {
   const server = serverWith("mine");
-  server.connected = {};
   const client = await entered(server);
   server.cut();
-  const refusal = assert.rejects(client.recall(CHAT, 1), { errorName: "HistoryReset" });
-  client.read(CHAT);
+  const refusal = assert.rejects(client.channel(CHAT).recallMessage(2), { name: "HistoryReset" });
   void client.settings.pin(CHAT, true);
 
   server.wasRestored = true;
   await server.heal(client);
   await refusal;
-  assert.deepEqual(
-    [server.got("withdraw"), server.got("read"), client.unread(), client.conversation(CHAT).pinned],
-    [[], [], 1, true],
-  );
+  assert.deepEqual([server.got("withdraw"), client.conversation(CHAT).pinned], [[], true]);
 });
 
 test("a conversation that was hidden offline stays listed if something has come meanwhile", async () => {
@@ -217,11 +220,11 @@ test("hiding and unfollowing keep their place among the waiting messages, also a
   const first = await entered(server, store);
   server.cut();
 
-  for (const reply of ["one", "I am out"]) void first.queue(CHAT, text(reply), { thread: 1 });
+  for (const reply of ["one", "I am out"]) void first.queueContent(CHAT, text(reply), { thread: 1 });
   first.threads.follow(CHAT, 1, false).catch(ignore);
-  void first.queue(CHAT, text("bye"));
+  void first.channel(CHAT).queueMessage({ text: "bye" });
   first.settings.hide(CHAT).catch(ignore);
-  void first.queue(CHAT, text("back"), { thread: 1 });
+  void first.queueContent(CHAT, text("back"), { thread: 1 });
   await first.close();
 
   await server.heal(await entered(server, store));
@@ -235,7 +238,7 @@ test("a hiding behind own messages does not hide another's message before them",
   const server = serverWith("one");
   const client = await entered(server);
   server.cut();
-  await client.queue(CHAT, text("bye"));
+  await client.channel(CHAT).queueMessage({ text: "bye" });
   void client.settings.hide(CHAT);
 
   server.say("wait");
@@ -247,14 +250,14 @@ test("a message that is stuck holds up a hiding and its pin, but no recall, mute
   const server = serverWith("one");
   server.responses.set("send", { error: { code: 3061, name: "CallbackUnavailable", retryAfterMs: 500 } });
   const client = await entered(server);
-  const { cmid } = await client.queue(CHAT, text("stuck"));
+  const { cmid } = await client.channel(CHAT).queueMessage({ text: "stuck" });
   const made = [
     client.settings.hide(CHAT),
     client.settings.pin(CHAT, true),
-    client.recall(CHAT, 1),
+    client.channel(CHAT).recallMessage(1),
     client.settings.mute(CHAT, true),
   ];
-  client.read(CHAT);
+  client.receipts.read(CHAT);
   await server.run();
   assert.deepEqual(
     client.changes.list().map(({ kind }) => kind),
@@ -262,7 +265,7 @@ test("a message that is stuck holds up a hiding and its pin, but no recall, mute
   );
 
   server.heard.length = 0;
-  client.discard(CHAT, cmid);
+  client.channel(CHAT).discardMessage(cmid);
   await server.run();
   assert.deepEqual(writesOf(server).slice(-2), ["conversationHide", "conversationSet"]);
   await Promise.all(made);
@@ -273,7 +276,7 @@ test("a hiding that the server keeps deferring lets later messages pass", async 
   server.responses.set("conversationHide", { error: { code: 3061, name: "CallbackUnavailable", retryAfterMs: 500 } });
   const client = await entered(server);
   void client.settings.hide(CHAT);
-  await client.queue(CHAT, text("later"));
+  await client.channel(CHAT).queueMessage({ text: "later" });
   await server.run(9_000);
   assert.equal(server.got("send").length, 1);
 });
@@ -301,8 +304,8 @@ test("the outcome of an untried change is unknown at the end only if a store kee
     const server = serverWith("one");
     const client = await entered(server, store);
     server.cut();
-    const refusal = assert.rejects(client.recall(CHAT, 1), {
-      errorName: "Ended",
+    const refusal = assert.rejects(client.channel(CHAT).recallMessage(1), {
+      name: "Ended",
       isOutcomeUnknown: store !== undefined,
     });
     await client.close();
@@ -333,7 +336,7 @@ test("a waiting file is uploaded again only if the server has lost it", async ()
     Object.assign(server.host, { transport });
     server.responses.set("send", undefined);
     const client = await entered(server, store);
-    await client.queueFile(CHAT, new Blob(["bytes"]), "a.txt");
+    await client.channel(CHAT).queueMessage({ files: [{ blob: new Blob(["bytes"]), name: "a.txt" }] });
     await server.run();
     server.cut();
     await server.heal(client);
@@ -354,7 +357,7 @@ test("a message says what its writer had seen, and reads no more than the server
   server.state = { read: 1 };
   const client = await entered(server);
   server.cut();
-  await client.queue(CHAT, text("on my way"));
+  await client.channel(CHAT).queueMessage({ text: "on my way" });
   server.say("do not come");
   server.state = { read: 1, unread: 1 };
 
@@ -368,11 +371,11 @@ test("tabs show each other's changes, take them back, and send each once and in 
   const tabs = [await entered(server, stores.forTab()), await entered(server, stores.forTab())] as const;
   server.cut();
 
-  void tabs[0].edit(CHAT, 1, text("one"));
-  const { cmid } = await tabs[0].queue(CHAT, text("angry words"));
+  void tabs[0].channel(CHAT).updateMessage(1, { text: "one" });
+  const { cmid } = await tabs[0].channel(CHAT).queueMessage({ text: "angry words" });
   await server.run();
-  assert.deepEqual([shown(tabs[1]), tabs[1].discard(CHAT, cmid)], [["one"], true]);
-  void tabs[1].edit(CHAT, 1, text("two"));
+  assert.deepEqual([shown(tabs[1]), tabs[1].channel(CHAT).discardMessage(cmid)], [["one"], true]);
+  void tabs[1].channel(CHAT).updateMessage(1, { text: "two" });
   await server.run();
 
   await server.heal(...tabs);
@@ -397,7 +400,7 @@ test("a tab shows another tab's message once, also if the push overtakes the new
   };
   const [writer, reader] = [await entered(server, writing), await entered(server, reading)];
 
-  await writer.queue(CHAT, text("two"));
+  await writer.channel(CHAT).queueMessage({ text: "two" });
   // The writer's store is slow, so the sent message is still in the outbox.
   writing.commit = () => new Promise(() => {});
   await server.run();
@@ -422,7 +425,7 @@ test("of two tabs, one uploads a queued file", async () => {
   const tabs = [await entered(server, stores.forTab()), await entered(server, stores.forTab())] as const;
 
   server.cut();
-  await tabs[0].queueFile(CHAT, new Blob(["bytes"]), "a.txt");
+  await tabs[0].channel(CHAT).queueMessage({ files: [{ blob: new Blob(["bytes"]), name: "a.txt" }] });
   await server.run();
   await server.heal(...tabs);
   assert.deepEqual([methods.filter((method) => method !== "GET"), server.got("send").length], [["POST", "PATCH"], 1]);
@@ -479,7 +482,7 @@ test("a store of 0.3.0 opens whole, sends what it had left unsent, and loses the
   const client = await server.open({ store });
   const { title, pinned, draft, outgoing } = client.conversation(CHAT);
   assert.deepEqual([title, pinned, draft, outgoing.length], ["Bob", true, "half a", 1]);
-  assert.deepEqual([client.list().map(({ id }) => id), client.privateWith("cy").draft], [[CHAT], "hello"]);
+  assert.deepEqual([client.list().map(({ id }) => id), client.directChannel("cy").state.draft], [[CHAT], "hello"]);
   assert.doesNotMatch(JSON.stringify(await store.list("")), /door code/);
   assert.equal(outgoing[0]?.isTried, true, "that version did not note its attempts");
 

@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { Client } from "../src/client";
 import { words } from "../src/state/log";
 import { FakeHost } from "./fake";
+import { mainWindow, showEnd } from "./windows";
 
 const ROOM = "c:ada:bob";
 const says = (seq: number, text = `m${seq}`, more = {}) => ({ seq: String(seq), at: String(1_000 + seq), sender: "bob", content: { text: { text } }, ...more });
@@ -27,7 +28,7 @@ async function synced({ head = 2, unread = 1 } = {}) {
 /** The same with the conversation open and all its messages here. */
 async function entered(head = 2) {
   const all = await synced({ head });
-  const entering = all.client.enter(ROOM);
+  const entering = showEnd(all.client, ROOM);
   await all.host.pass(0);
   const messages = Array.from({ length: head }, (_, index) => says(head - index));
   all.socket.answer("pull", { messages: { messages, first: "1", head: String(head), revision: "0" } });
@@ -53,7 +54,7 @@ test("an open conversation follows what is pushed, and reading it clears the cou
   socket.tell(pushed(3));
   assert.deepEqual(texts(client), ["m1", "m2", "m3"]);
   assert.equal(client.unread(), 2);
-  client.read(ROOM);
+  client.receipts.read(ROOM);
   assert.equal(client.unread(), 0);
   await host.pass(0);
   assert.equal(socket.last("read")["read"].seq, "3");
@@ -79,7 +80,7 @@ test("a gap is pulled after 300 ms, and not at all when it closes by itself", as
 
 test("a message of one's own shows at once, once, and says why it was refused", async () => {
   const { client, socket, host } = await entered();
-  void client.send(ROOM, { text: { text: "hi" } });
+  void client.channel(ROOM).queueMessage({ text: "hi" });
   assert.equal(client.conversation(ROOM).outgoing.length, 1);
   const { send } = socket.last("send") as any;
   socket.tell({ push: "1", message: { conversation: ROOM, message: { ...says(3, "hi"), sender: "ada", cmid: send.cmid } } });
@@ -87,12 +88,12 @@ test("a message of one's own shows at once, once, and says why it was refused", 
   socket.answer("send", { sent: { conversation: ROOM, seq: "3", at: "5" } });
   await host.pass(0);
   assert.deepEqual(texts(client), ["m1", "m2", "hi"]);
-  void client.send(ROOM, { text: { text: "no" } });
+  void client.channel(ROOM).queueMessage({ text: "no" });
   socket.answer("send", { error: { code: 3, message: "bob has blocked you" } });
   await host.pass(0);
   const [refused] = client.conversation(ROOM).outgoing;
   assert.equal(refused?.failure, "bob has blocked you");
-  void client.resend(ROOM, refused?.cmid ?? "");
+  void client.channel(ROOM).retryMessage(refused?.cmid ?? "");
   assert.equal(socket.last("send")["send"].cmid, refused?.cmid);
 });
 
@@ -130,11 +131,11 @@ test("changes are synced at most once a second", async () => {
 
 test("typing is told every four seconds and forgotten after five", async () => {
   const { client, socket, host } = await entered();
-  client.typing(ROOM, true);
-  client.typing(ROOM, true);
+  client.channel(ROOM).keystroke();
+  client.channel(ROOM).keystroke();
   assert.equal(socket.got("typing").length, 1);
   await host.pass(4_000);
-  client.typing(ROOM, true);
+  client.channel(ROOM).keystroke();
   assert.equal(socket.got("typing").length, 2);
   socket.tell({ typing: { conversation: ROOM, user: "bob", typing: true } });
   assert.deepEqual(client.writing(ROOM), ["bob"]);
@@ -160,7 +161,7 @@ test("who missed very much begins with the newest page", async () => {
   socket.answer("pull", { messages: { messages: [says(9_000), says(8_999)], first: "1", head: "9000", next: "8998" } });
   await host.pass(0);
   assert.deepEqual(texts(client), ["m8999", "m9000"]);
-  const older = client.older(ROOM);
+  const older = mainWindow(client, ROOM).older();
   assert.equal(socket.last("pull")["pull"].from, "8998");
   socket.answer("pull", { messages: { messages: [says(8_998)], first: "8998", head: "9000" } });
   assert.equal(await older, false);
@@ -199,8 +200,8 @@ test("a sync that was refused is asked for again", async () => {
 test("few conversations keep their messages", async () => {
   const { client } = await synced({ head: 0 });
   for (let n = 0; n < 30; n += 1) {
-    await client.enter(`c:ada:user${n}`);
-    client.leave(`c:ada:user${n}`);
+    await showEnd(client, `c:ada:user${n}`);
+    client.conversation(`c:ada:user${n}`).shared?.close();
   }
   assert.equal([...client.conversations.values()].filter(({ log }) => log !== undefined).length, 12);
 });

@@ -42,7 +42,7 @@ export class FakeSocket implements SocketLike {
 
   enter(resumed = false, more: Body = {}): void {
     this.onopen?.();
-    this.answer("connect", { connected: { session: "s1", user: "ada", pingEveryMs: 25_000, resumed, ...more } });
+    this.answer("connect", { connected: { session: "s1", user: "ada", featureLevel: 6, pingEveryMs: 25_000, resumed, ...more } });
   }
 
   drop(code = 1006): void {

@@ -6,6 +6,7 @@ import type { Client } from "../src/client";
 import { words } from "../src/state/log";
 import { MemoryStore } from "../src/store/store";
 import { CHAT, Server, text } from "./server";
+import { showEnd } from "./windows";
 
 const shown = (client: Client): string[] => client.conversation(CHAT).timeline().map(words);
 
@@ -26,7 +27,7 @@ test("a page that arrives together with the first sync is there after a restart 
   const message = server.say("are you there?");
   server.responses.set("sync", undefined).set("pull", undefined);
   const client = await server.open({ store });
-  void client.enter(CHAT);
+  void showEnd(client, CHAT);
   await server.run();
 
   // `ws` hands over all frames of one read before any promise goes on.
@@ -39,13 +40,16 @@ test("a page that arrives together with the first sync is there after a restart 
   await client.close();
   server.cut();
   const restarted = await server.open({ store });
-  void restarted.enter(CHAT);
+  void showEnd(restarted, CHAT);
   await server.run();
   assert.deepEqual(shown(restarted), ["are you there?"]);
 });
 
-for (const method of ["enter", "jump"] as const) {
-  test(`${method} does not show a stored page that a reset has dropped while it was read`, async () => {
+for (const [place, at] of [
+  ["the end", undefined],
+  ["a message", 1],
+] as const) {
+  test(`a window at ${place} does not show a stored page that a reset has dropped while it was read`, async () => {
     const server = new Server();
     const store = new MemoryStore();
     const client = await server.open({ store });
@@ -56,13 +60,13 @@ for (const method of ["enter", "jump"] as const) {
     message.content = text("said after the restore");
     server.wasRestored = true;
     const release = holdReads(store);
-    void client[method](CHAT, 1);
+    const window = client.openTimeline(CHAT, { at });
 
     // The store responds after the reset, and before the new list.
     server.responses.set("conversationList", undefined);
     await server.heal(client);
     release();
     await server.run();
-    assert.deepEqual(shown(client), ["said after the restore"]);
+    assert.deepEqual(window.messages.map(words), ["said after the restore"]);
   });
 }

@@ -49,7 +49,7 @@ test("after a break the session is resumed from the last push, and what was not 
   const again = host.socketNow;
   again.onopen?.();
   assert.deepEqual(again.last("connect")["connect"].resume, { session: "s1", push: "2" });
-  again.answer("connect", { connected: { session: "s1", user: "ada", resumed: true } });
+  again.answer("connect", { connected: { session: "s1", user: "ada", featureLevel: 6, resumed: true } });
   assert.equal(again.last("send")["send"].cmid, "one");
   again.answer("send", { sent: { seq: "7" } });
   assert.deepEqual(await sent, { seq: "7" });
@@ -151,11 +151,11 @@ test("what waits is bounded", async () => {
 test("a request or a batch that fits no frame fails without reaching the socket", async () => {
   const { host, link } = await linked();
   host.socketNow.enter(false, { limits: { frameBytes: 100 } });
-  const rename = { profileSet: { name: "x".repeat(40) } };
+  const rename = { profileSet: { name: "x".repeat(10) } };
 
-  await assert.rejects(link.ask({ profileSet: { name: "x".repeat(100) } }), { code: 1011, errorName: "RequestTooLarge" });
+  await assert.rejects(link.ask({ profileSet: { name: "x".repeat(100) } }), { code: 1011, name: "RequestTooLarge" });
   await assert.rejects(link.ask({ batch: { frames: [rename, rename] } }), { code: 1011 });
   link.tell({ typing: { conversation: "x".repeat(100) } });
   void link.ask(rename);
-  assert.deepEqual(host.socketNow.heard.slice(1), [{ rid: 2, ...rename }]);
+  assert.deepEqual(host.socketNow.heard.slice(1).map(({ profileSet }) => ({ profileSet })), [rename]);
 });

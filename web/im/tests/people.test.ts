@@ -112,7 +112,7 @@ test("a conversation says that somebody means the user until it was read", async
   const { client, socket } = await synced({ id: "g:walk" });
   socket.tell({ push: "1", message: { conversation: "g:walk", message: { seq: "4", sender: "bob", content: { text: { text: "@ada" } }, options: { mentions: ["ada"] } } } });
   assert.ok(client.conversation("g:walk").mentioned);
-  client.read("g:walk");
+  client.receipts.read("g:walk");
   assert.ok(!client.conversation("g:walk").mentioned);
 });
 
@@ -123,7 +123,7 @@ test("the server says whether an unread message of a group means the user", asyn
 
 test("how the user wishes to be seen holds in the next session", async () => {
   const { client, socket, host } = await synced();
-  const setting = client.status("STATUS_BUSY", "in the hills");
+  const setting = client.setPresence("busy", "in the hills");
   socket.answer("presenceSet", { done: {} });
   await setting;
   socket.drop();

@@ -46,18 +46,12 @@ test("a second export within a day is the first one, and any other limit stays a
   await assert.rejects(answering([429, { code: 1012 }], [404, {}]).data.startExport(), { code: 1012 });
 });
 
-test("an account is not deleted by a server that would leave its messages", async () => {
-  const present = answering([403, {}], [200, { erasure: { state: "erasing" } }]);
-  await present.data.eraseAccount();
-  assert.deepEqual(present.asked, ["GET /v1/erasures", "DELETE /v1/accounts/ada?erase=true"]);
-
-  const older = answering([404, {}]);
-  await assert.rejects(older.data.eraseAccount(), { code: 5011 });
-  assert.deepEqual(older.asked, ["GET /v1/erasures"]);
-
-  await assert.rejects(answering([403, {}], [200, {}]).data.eraseAccount(), /is deleted, but/);
+test("an account is deleted together with its messages", async () => {
+  const { data, asked } = answering([200, { erasure: { state: "erasing" } }]);
+  await data.eraseAccount();
+  assert.deepEqual(asked, ["DELETE /v1/accounts/ada?erase=true"]);
 });
 
-test("a repeated erasure says that the account is gone, not that the server is too old", async () => {
+test("a repeated erasure says that the account is gone", async () => {
   await assert.rejects(answering([404, { code: 3001 }]).data.eraseAccount(), { code: 3001 });
 });

@@ -5,32 +5,28 @@ import { test } from "node:test";
 import type { Client } from "../src/client";
 import { words } from "../src/state/log";
 import { MemoryStore } from "../src/store/store";
-import { CHAT, Server, text } from "./server";
+import { CHAT, Server } from "./server";
+import { mainWindow, showEnd } from "./windows";
 
 const GROUP = "g:team";
 const HOUR_MS = 3_600_000;
 
 async function entered(server: Server, options = {}): Promise<Client> {
   const client = await server.open(options);
-  void client.enter(server.id);
+  void showEnd(client, server.id);
   await server.run();
   return client;
 }
 
-for (const [age, connected, state] of [
-  ["a new", { featureLevel: 5 }, { noUnread: true }],
-  ["an older", {}, {}],
-] as const) {
-  test(`nothing is unread in a meeting of ${age} server, but a mention shows`, async () => {
-    const server = new Server(GROUP);
-    Object.assign(server, { connected, state });
-    server.say("welcome");
-    const client = await server.open();
+test("nothing is unread in a meeting, but a mention shows", async () => {
+  const server = new Server(GROUP);
+  server.state = { noUnread: true };
+  server.say("welcome");
+  const client = await server.open();
 
-    server.say("hello", { options: { mentionAll: true } });
-    assert.deepEqual([client.unread(), client.conversation(GROUP).mentioned], [0, true]);
-  });
-}
+  server.say("hello", { options: { mentionAll: true } });
+  assert.deepEqual([client.unread(), client.conversation(GROUP).mentioned], [0, true]);
+});
 
 test("a mention counts neither in a private conversation nor from a blocked user", async () => {
   for (const id of [CHAT, GROUP]) {
@@ -143,17 +139,24 @@ test("a jump shows the messages around one, pages both ways, and follows again a
     return [await work, seqs[0], seqs.at(-1)];
   };
 
-  assert.deepEqual(await after(client.jump(CHAT, "250").then((message) => message?.seq)), [250, 225, 274]);
+  assert.deepEqual(
+    await after(
+      mainWindow(client, CHAT)
+        .jump(250)
+        .then((message) => message?.seq),
+    ),
+    [250, 225, 274],
+  );
   server.say("m401");
-  assert.deepEqual(await after(client.older(CHAT)), [true, 175, 274]);
-  assert.deepEqual(await after(client.newer(CHAT)), [true, 175, 324]);
-  assert.deepEqual(await after(client.newer(CHAT)), [true, 175, 374]);
-  assert.deepEqual(await after(client.newer(CHAT)), [false, 175, 401]);
+  assert.deepEqual(await after(mainWindow(client, CHAT).older()), [true, 175, 274]);
+  assert.deepEqual(await after(mainWindow(client, CHAT).newer()), [true, 175, 324]);
+  assert.deepEqual(await after(mainWindow(client, CHAT).newer()), [true, 175, 374]);
+  assert.deepEqual(await after(mainWindow(client, CHAT).newer()), [false, 175, 401]);
   server.say("m402");
-  assert.deepEqual(await after(client.jump(CHAT, 999)), [undefined, 175, 402]);
+  assert.deepEqual(await after(mainWindow(client, CHAT).jump(999)), [undefined, 175, 402]);
 
-  await after(client.jump(CHAT, 3));
-  assert.deepEqual(await after(client.enter(CHAT)), [undefined, 353, 402]);
+  await after(mainWindow(client, CHAT).jump(3));
+  assert.deepEqual(await after(showEnd(client, CHAT)), [undefined, 353, 402]);
 });
 
 test("each new message of others is announced once: unread ones, replies, and those that came while the client was closed", async () => {
@@ -170,10 +173,10 @@ test("each new message of others is announced once: unread ones, replies, and th
   const store = new MemoryStore();
   const heard: string[] = [];
   const listen = (client: Client): unknown =>
-    client.on("message", (id, message) => heard.push(words(message)) && client.read(id));
+    client.on("message", (id, message) => heard.push(words(message)) && client.receipts.read(id));
   const first = await server.open({ store }, listen);
   server.say("pushed");
-  await first.queue(CHAT, text("own"));
+  await first.channel(CHAT).queueMessage({ text: "own" });
   await server.run();
   await first.close();
 

@@ -23,7 +23,7 @@ export class Server {
   /** What the server says of the conversation, beside its messages. Undefined: the user is not in it. */
   state: Partial<WireConversation> | undefined = {};
   /** What `connected` has, beside the session. */
-  connected: Body = { featureLevel: 5 };
+  connected: Body = {};
   /** Responses that replace the usual ones, by the name of the request. Undefined: it gets none. */
   readonly responses = new Map<string, Body | undefined>();
   readonly heard: Frame[] = [];
@@ -124,7 +124,7 @@ export class Server {
       ...this.state,
     };
 
-    if (connect) return { connected: { session: "s", user: "ada", ...this.connected } };
+    if (connect) return { connected: { session: "s", user: "ada", featureLevel: 6, ...this.connected } };
     if (sync) return this.sync(sync.fromNow === true, conversation);
     if (pull) return this.pull(pull);
     if (send)

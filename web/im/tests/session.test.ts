@@ -31,7 +31,7 @@ for (const [how, token] of [
     server.connected = { user: "bob" };
     const store = new MemoryStore();
     const client = await server.open({ store, tokens: async () => ({ token, device: "d" }) }, (one) =>
-      one.queue(CHAT, text("Ada's words")),
+      one.channel(CHAT).queueMessage({ text: "Ada's words" }),
     );
 
     assert.deepEqual(
@@ -49,7 +49,7 @@ test("no REST request is made with another user's token", async () => {
   const client = await server.open({ tokens: async () => ({ token: tokenOf({ sub }), device: "d" }) });
 
   sub = "bob";
-  await assert.rejects(client.report(CHAT, 1, "REPORT_REASON_SPAM"));
+  await assert.rejects(client.channel(CHAT).flagMessage(1, { reason: "spam" }));
   assert.deepEqual([requests, client.state.kind], [[], "ended"]);
 });
 
@@ -134,41 +134,49 @@ test("a clock that is far ahead does not have a login refreshed for every reques
   assert.equal(requests.length, 1);
 });
 
-for (const [age, connected, leaves, outcome] of [
-  ["a new", { featureLevel: 5 }, 2, "done"],
-  ["an older", {}, 1, "OutcomeUnknown"],
-] as const) {
-  test(`after a cut, ${age} server gets a request again only with the key of its first attempt`, async () => {
-    const server = new Server();
-    server.connected = connected;
-    const client = await server.open();
-    for (const name of ["groupLeave", "groupCount", "liveSend"]) server.responses.set(name, undefined);
-    const requests = [
-      client.request("groupLeave", { group: "a" }),
-      client.request("groupCount", { group: "a" }),
-      client.live.send("room", text("hi")),
-    ];
-    const outcomes = Promise.all(
-      requests.map((request) =>
-        request.then(
-          () => "done",
-          ({ errorName }) => errorName,
-        ),
+test("after a cut, the server gets a request again only with the key of its first attempt", async () => {
+  const server = new Server();
+  const client = await server.open();
+  for (const name of ["groupLeave", "groupCount", "liveSend"]) server.responses.set(name, undefined);
+  const requests = [
+    client.request("groupLeave", { group: "a" }),
+    client.request("groupCount", { group: "a" }),
+    client.live.send("room", text("hi")),
+  ];
+  const outcomes = Promise.all(
+    requests.map((request) =>
+      request.then(
+        () => "done",
+        ({ name }) => name,
       ),
-    );
-    await server.run();
+    ),
+  );
+  await server.run();
 
-    server.cut();
-    server.responses.clear();
-    await server.heal(client);
-    assert.deepEqual(await outcomes, [outcome, "done", "OutcomeUnknown"]);
+  server.cut();
+  server.responses.clear();
+  await server.heal(client);
+  assert.deepEqual(await outcomes, ["done", "done", "OutcomeUnknown"]);
 
-    const keys = server.heard.filter((frame) => "groupLeave" in frame).map(({ key }) => key);
-    const [first, second] = server.got("groupCount");
-    assert.deepEqual([keys.length, new Set(keys).size, keys[0] !== undefined], [leaves, 1, leaves === 2]);
-    assert.deepEqual([first?.key.length, second?.key], [24, first?.key]);
-  });
-}
+  const keys = server.heard.filter((frame) => "groupLeave" in frame).map(({ key }) => key);
+  const [first, second] = server.got("groupCount");
+  assert.deepEqual([keys.length, new Set(keys).size, keys[0] !== undefined], [2, 1, true]);
+  assert.deepEqual([first?.key.length, second?.key], [24, first?.key]);
+});
+
+test("a server that is too old gets no request, and gets what has waited once it is upgraded", async () => {
+  const server = new Server();
+  server.connected = { featureLevel: 5 };
+  const client = await server.open();
+  await client.channel(CHAT).queueMessage({ text: "hello" });
+  await server.run();
+  assert.equal(client.state.kind === "connecting" && client.state.failure?.name, "FeatureNotYet");
+  assert.deepEqual([server.got("sync"), server.got("send")], [[], []]);
+
+  server.connected = {};
+  await server.heal(client);
+  assert.equal(server.got("send").length, 1);
+});
 
 test("a logout removes the push target although the application's session is over, and ends the other tabs", async () => {
   const server = new Server();
@@ -181,7 +189,7 @@ test("a logout removes the push target although the application's session is ove
   access = undefined;
   assert.deepEqual(await leaving.erase(), { isPushTargetRemoved: true });
   await server.run();
-  await other.queue(CHAT, text("too late"));
+  await other.channel(CHAT).queueMessage({ text: "too late" });
   assert.deepEqual(
     [requests, other.state, await stores.values.list("")],
     [["DELETE http://x/v1/push/targets/d Bearer t"], { kind: "ended", reason: "loggedOut" }, []],

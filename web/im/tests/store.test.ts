@@ -12,6 +12,7 @@ import { words } from "../src/state/log";
 import { MemoryStore, type Store } from "../src/store/store";
 import type { Content } from "../src/wire";
 import { FakeHost, type FakeSocket } from "./fake";
+import { showEnd } from "./windows";
 
 const CHAT = "c:ada:bob";
 const DAY_MS = 86_400_000;
@@ -91,7 +92,7 @@ test("a message is neither shown nor sent before it is stored", async () => {
       finish = () => done(commit(changes));
     });
 
-  const queued = client.queue(CHAT, text("hi"));
+  const queued = client.channel(CHAT).queueMessage({ text: "hi" });
   await idle();
   assert.deepEqual([client.conversation(CHAT).outgoing.length, socket.got("send").length], [0, 0]);
 
@@ -105,7 +106,7 @@ test("after a failed commit the client goes on, and stores no position beyond wh
   const { client, socket, host } = await pushed(store, []);
   const commit = store.commit.bind(store);
   store.commit = () => Promise.reject(new Error("the disk is full"));
-  await client.queue(CHAT, text("hi"));
+  await client.channel(CHAT).queueMessage({ text: "hi" });
   assert.equal(client.storeFailure?.message, "the disk is full");
   assert.equal(socket.got("send").length, 1);
 
@@ -140,7 +141,7 @@ test("stored history has no hidden gap: what lies between two ranges is pulled",
   await (await pushed(store, [says(1), says(2), says(5)])).client.close();
 
   const { client, socket } = await open(store);
-  void client.enter(CHAT);
+  void showEnd(client, CHAT);
   await idle();
   assert.deepEqual(client.conversation(CHAT).timeline().map(words), ["secret 5"]);
 
@@ -157,14 +158,14 @@ test("search passes the vectors that the server passes", async () => {
 
   for (const [words, content, isFound] of [...rows, ...contents]) {
     const { client } = await pushed(new MemoryStore(), [says(1, { content })]);
-    assert.equal((await client.search(words)).length, Number(isFound), `${words} in ${JSON.stringify(content)}`);
+    assert.equal((await client.searchOffline(words)).length, Number(isFound), `${words} in ${JSON.stringify(content)}`);
   }
 });
 
 test("a cache that cannot be read is dropped, and the outbox stays", async () => {
   const store = new MemoryStore();
   const first = await pushed(store, [says(1)]);
-  await first.client.queue(CHAT, text("unsent"));
+  await first.client.channel(CHAT).queueMessage({ text: "unsent" });
   await first.client.close();
   await store.commit(new Map([["cache/conversations/0", "{"]]));
 
@@ -179,7 +180,7 @@ test("a cache that cannot be read is dropped, and the outbox stays", async () =>
 test("a message that has waited for a week is sent only when the user asks", async () => {
   const store = new MemoryStore();
   const first = await open(store);
-  const { cmid } = await first.client.queue(CHAT, text("old"));
+  const { cmid } = await first.client.channel(CHAT).queueMessage({ text: "old" });
   await first.client.close();
 
   const host = new FakeHost();
@@ -189,13 +190,13 @@ test("a message that has waited for a week is sent only when the user asks", asy
   await idle();
   assert.deepEqual([client.conversation(CHAT).outgoing[0]?.failureName, socket.got("send").length], ["TooOld", 0]);
 
-  void client.resend(CHAT, cmid);
+  void client.channel(CHAT).retryMessage(cmid);
   assert.equal(socket.last("send").send.cmid, cmid);
 });
 
 test("a send that an outage has held up for a week is not repeated", async () => {
   const { client, host } = await pushed(new MemoryStore(), []);
-  await client.queue(CHAT, text("perhaps stored"));
+  await client.channel(CHAT).queueMessage({ text: "perhaps stored" });
   await client.suspend();
   await host.pass(7 * DAY_MS);
 
@@ -209,13 +210,13 @@ test("a send that an outage has held up for a week is not repeated", async () =>
   );
 });
 
-test("after a reset, stored replies fail until the user resends them, and other messages do not wait", async () => {
+test("after a reset, stored replies to a message of unknown time fail until the user resends them, and other messages do not wait", async () => {
   const store = new MemoryStore();
   const first = await pushed(store, [says(1)]);
   first.socket.drop();
-  const { cmid } = await first.client.queue(CHAT, text("in a thread"), { thread: "1" });
-  await first.client.queue(CHAT, text("quoting"), { replyTo: "1" });
-  await first.client.queue("g:team", text("plain"));
+  const { cmid } = await first.client.queueContent(CHAT, text("in a thread"), { thread: "9" });
+  await first.client.queueContent(CHAT, text("quoting"), { replyTo: "9" });
+  await first.client.channel("g:team").queueMessage({ text: "plain" });
   await first.client.close();
 
   const second = await open(store);
@@ -234,7 +235,7 @@ test("after a reset, stored replies fail until the user resends them, and other 
     client.conversation(CHAT).outgoing.map(({ failureName }) => failureName),
     ["HistoryReset", "HistoryReset"],
   );
-  void client.resend(CHAT, cmid);
+  void client.channel(CHAT).retryMessage(cmid);
   assert.deepEqual(sentTexts(socket), ["plain", "in a thread"]);
 });
 
@@ -243,9 +244,9 @@ for (const [session, resumed, reset, atOnce, afterSync] of [
   ["a new session repeats it after the sync", false, false, [], ["yes"]],
   ["a reset keeps it from being repeated", false, true, [], []],
 ] as const) {
-  test(`when a reply has no response, ${session}`, async () => {
+  test(`when a reply to a message of unknown time has no response, ${session}`, async () => {
     const { client, socket, host } = await pushed(new MemoryStore(), [says(1)]);
-    const reply = await client.queue(CHAT, text("yes"), { replyTo: "1" });
+    const reply = await client.queueContent(CHAT, text("yes"), { replyTo: "9" });
     assert.deepEqual(sentTexts(socket), ["yes"]);
     socket.drop();
     await host.pass(1_000);
@@ -260,7 +261,7 @@ for (const [session, resumed, reset, atOnce, afterSync] of [
 
 test("a client's very first sync fails no reply", async () => {
   const { client, socket } = await open(new MemoryStore());
-  await client.queue(CHAT, text("yes"), { thread: "1" });
+  await client.queueContent(CHAT, text("yes"), { thread: "1" });
   socket.enter();
   socket.answer("sync", { synced: { reset: true, userSeq: "4", heads: "h1" } });
   await idle();
@@ -271,8 +272,8 @@ test("a stored message that fits no frame fails, and the next one is sent", asyn
   const store = new MemoryStore();
   const first = await open(store);
   // Few enough characters, but too many bytes.
-  await first.client.queue(CHAT, text("語".repeat(400)));
-  await first.client.queue(CHAT, text("next"));
+  await first.client.channel(CHAT).queueMessage({ text: "語".repeat(400) });
+  await first.client.channel(CHAT).queueMessage({ text: "next" });
   await first.client.close();
 
   const { client, socket } = await open(store);
@@ -286,11 +287,11 @@ test("a stored message that fits no frame fails, and the next one is sent", asyn
 test("a message that is queued before closing is stored, and one after it fails", async () => {
   const store = new MemoryStore();
   const client = new Client({ host: new FakeHost(), url: "ws://x", user: "ada", tokens: async () => undefined, store });
-  void client.queue(CHAT, text("in time"));
+  void client.channel(CHAT).queueMessage({ text: "in time" });
   await client.close();
 
   assert.match(await everything(store), /in time/);
-  assert.equal((await client.queue(CHAT, text("too late"))).failureName, "Ended");
+  assert.equal((await client.channel(CHAT).queueMessage({ text: "too late" })).failureName, "Ended");
 });
 
 test("a tab that takes the store over skips nothing that the other tab has synced", async () => {
@@ -327,11 +328,11 @@ test("what a closed tab has left unsent goes before what another tab writes next
   const shared = new SharedStore();
   const staying = await open(shared.forTab());
   const closing = await open(shared.forTab());
-  await closing.client.queue(CHAT, text("first"));
+  await closing.client.channel(CHAT).queueMessage({ text: "first" });
   await closing.client.close();
 
   await staying.host.pass(1);
-  await staying.client.queue(CHAT, text("second"));
+  await staying.client.channel(CHAT).queueMessage({ text: "second" });
   staying.socket.enter();
   assert.deepEqual(sentTexts(staying.socket), ["first"]);
 });

@@ -134,7 +134,7 @@ test("when the tab with the socket closes, the next one connects by itself, and 
   assert.equal(host.sockets.length, 2);
   host.socketNow.onopen?.();
   assert.equal(host.socketNow.last("connect").connect.resume, undefined, "it had no session of its own");
-  host.socketNow.answer("connect", { connected: { session: "s2", user: "ada" } });
+  host.socketNow.answer("connect", { connected: { session: "s2", user: "ada", featureLevel: 6 } });
   await host.pass(10);
   assert.deepEqual([second.state, third.state, host.sockets.length], ["online", "online", 2]);
   host.socketNow.tell(changed("c", "1"));

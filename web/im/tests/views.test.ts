@@ -7,7 +7,8 @@ import { type Message, words } from "../src/state/log";
 import type { TimelineWindow } from "../src/state/window";
 import { MemoryStore } from "../src/store/store";
 import type { WireMessage } from "../src/wire";
-import { CHAT, Server, text } from "./server";
+import { CHAT, Server } from "./server";
+import { mainWindow } from "./windows";
 
 const GROUP = "g:team";
 const BLOCKED = "Message from a blocked user";
@@ -71,13 +72,16 @@ test("a blocked member shows nowhere in a group, and is back after unblocking", 
   server.push({ typing: { conversation: GROUP, user: "pest", typing: true } });
   const { unread, mentioned } = client.conversation(GROUP);
   assert.deepEqual([unread, mentioned, client.writing(GROUP), previewOf(client)], [0, false, [], "hello"]);
-  assert.deepEqual([textsOf(view), await client.search("rude"), heard], [[BLOCKED, "hello"], [], []]);
+  assert.deepEqual([textsOf(view), await client.searchOffline("rude"), heard], [[BLOCKED, "hello"], [], []]);
   assert.equal(client.conversation(GROUP).message(4)?.content, undefined);
 
   server.state = { unread: 1 };
   await settled(server, client.roster.block("pest", false));
   assert.deepEqual(textsOf(view), ["a rude question", "hello", "a rude remark"]);
-  assert.deepEqual([client.unread(), previewOf(client), (await client.search("rude")).length], [1, "a rude remark", 2]);
+  assert.deepEqual(
+    [client.unread(), previewOf(client), (await client.searchOffline("rude")).length],
+    [1, "a rude remark", 2],
+  );
 });
 
 test("a private conversation keeps the history of a blocked peer", async () => {
@@ -145,11 +149,11 @@ test("windows of one conversation do not move each other, and all take its chang
   const end = client.openTimeline(CHAT);
   const hit = client.openTimeline(CHAT, { at: 100 });
   const same = client.openTimeline(CHAT, { at: 100 });
-  await settled(server, client.jump(CHAT, 250));
+  await settled(server, mainWindow(client, CHAT).jump(250));
 
   await settled(server, hit.older());
   server.say("new");
-  await settled(server, client.edit(CHAT, 100, text("edited")));
+  await settled(server, client.channel(CHAT).updateMessage(100, { text: "edited" }));
   const ranges = [end, hit, same].map(({ messages }) => rangeOf(messages));
   assert.deepEqual(
     [...ranges, rangeOf(client.conversation(CHAT).timeline())].flat(),
@@ -158,7 +162,7 @@ test("windows of one conversation do not move each other, and all take its chang
   assert.ok([hit, same].every((view) => textsOf(view).includes("edited")));
 
   for (const view of [hit, same]) view.close();
-  client.leave(CHAT);
+  client.conversation(CHAT).shared?.close();
   server.cut();
   fill(server, 2);
   await server.heal(client);
@@ -198,14 +202,15 @@ test("a long thread opens at a reply, pages both ways, and then takes only its o
   assert.deepEqual([rangeOf(view.messages), view.messages.length], [[2, 203], 201]);
 });
 
-test("the first view that follows jumps opens where `jump` has gone, also when it is brought twice", async () => {
+test("a view that follows jumps keeps its place when it is taken away and brought again at once", async () => {
   const server = new Server();
   fill(server, 300);
   const client = await server.open();
   const open = (): TimelineWindow => client.openTimeline(CHAT, { followsJumps: true });
-  await settled(server, client.jump(CHAT, 100));
+  const view = open();
+  await settled(server, view.jump(100));
 
-  open().close();
+  view.close();
   const [first, second] = await settled(server, [open(), open()] as const);
   assert.deepEqual([first.at, rangeOf(first.messages), rangeOf(second.messages)], [100, [75, 124], [251, 300]]);
 
@@ -221,7 +226,10 @@ test("a channel is muted with its community, which a store of an earlier release
   server.state = { unread: 1 };
   await (await server.open({ store })).close();
 
-  server.connected = { featureLevel: 6 };
+  // The rows of that release lack this field.
+  const rows = (await store.list("")).filter(([, row]) => typeof row === "string" && row.includes("knowsCommunity"));
+  await store.commit(new Map(rows.map(([key, row]) => [key, String(row).replaceAll('"knowsCommunity":true,', "")])));
+
   server.state = { unread: 1, community: "club", communityTitle: "The club" };
   server.responses.set("sync", { synced: { heads: "h" } });
   const client = await server.open({ store });
@@ -249,8 +257,8 @@ test("a text's files are found by name, and stay while its edit waits", async ()
   server.say("", { sender: "ada", content: { text: { attachments } } });
   const client = await server.open();
   const view = await settled(server, client.openTimeline(CHAT));
-  assert.deepEqual([textsOf(view), (await client.search("plan")).length], [["Image, plan.pdf"], 1]);
+  assert.deepEqual([textsOf(view), (await client.searchOffline("plan")).length], [["Image, plan.pdf"], 1]);
 
-  void client.edit(CHAT, 1, text("the plan"));
+  void client.channel(CHAT).updateMessage(1, { text: "the plan" });
   assert.deepEqual(view.messages[0]?.content, { text: { text: "the plan", attachments } });
 });

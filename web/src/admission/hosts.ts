@@ -4,8 +4,8 @@ import type { CallContext } from "../call/features";
 import { Refusal } from "../core/api";
 import { tokenRoom } from "../core/token";
 
-/** The codes of a cluster that cannot keep anybody out: it is being upgraded, or a list is full. */
-const CANNOT_BLOCK = ["5011", "3031"];
+/** The code of a full list, with which nobody more can be kept out. */
+const LIST_FULL = "3031";
 
 /** A request about the room that the newest token is for. During a move, the room's name may be ahead of it. */
 export function askRoom<T>(
@@ -32,7 +32,7 @@ export async function removeAndBlock(call: CallContext, identity: string): Promi
   try {
     await decide(call, identity, { admitted: false });
   } catch (error) {
-    if (!(error instanceof Refusal) || !CANNOT_BLOCK.includes(error.code ?? "")) throw error;
+    if (!(error instanceof Refusal) || error.code !== LIST_FULL) throw error;
     await call.api().room("RemoveParticipant", { room: call.room.name, identity });
   }
 }

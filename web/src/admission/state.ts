@@ -16,8 +16,6 @@ import { withRetries } from "./retry";
 
 /** The server sends this to all participants when anything about admission has changed. */
 const CHANGED_TOPIC = "stoa.door_changed";
-/** The released name of `admission`, which the older nodes of a cluster that is being upgraded know too. */
-const ADMISSION_ROUTE = "door";
 const OWN_MESSAGE = "breakout-message";
 /** Hosts also ask this often: no message tells that somebody gave up waiting, or that one was lost. */
 const ASK_EVERY_MS = 5_000;
@@ -91,7 +89,7 @@ export class AdmissionState {
   }
 
   async set(change: Pick<RoomAdmission, "locked" | "waitingRoom">): Promise<void> {
-    await askRoom(this.call, "PATCH", ADMISSION_ROUTE, change);
+    await askRoom(this.call, "PATCH", "admission", change);
     await this.refresh();
   }
 
@@ -253,7 +251,7 @@ export class AdmissionState {
   }
 
   private async read(): Promise<void> {
-    const admission = this.call.isHost() ? askRoom<RoomAdmission>(this.call, "GET", ADMISSION_ROUTE) : {};
+    const admission = this.call.isHost() ? askRoom<RoomAdmission>(this.call, "GET", "admission") : {};
     [this.admission, this.breakouts] = await Promise.all([
       admission,
       askRoom<Breakouts>(this.call, "GET", "breakouts"),

@@ -30,8 +30,6 @@ const CHECK_MS = 15_000;
 const SLIDES_KEPT_MAX = 3;
 /** How often the upload or download of a slide is tried. */
 const ATTEMPTS_MAX = 10;
-/** The code of a request that needs a feature level which the cluster has yet to reach. */
-export const LEVEL_TOO_LOW = "5011";
 
 export class BoardClient {
   readonly replica: Replica;
@@ -327,7 +325,7 @@ async function withRetries<T>(request: () => Promise<T>): Promise<T> {
     try {
       return await request();
     } catch (error) {
-      if (!mayPass(error) || (error as Refusal).code === LEVEL_TOO_LOW || attempt === ATTEMPTS_MAX) throw error;
+      if (!mayPass(error) || attempt === ATTEMPTS_MAX) throw error;
       await pause();
     }
   }

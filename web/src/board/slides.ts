@@ -4,7 +4,7 @@
 import { Refusal } from "../core/api";
 import { h } from "../core/dom";
 import { t } from "../words/board";
-import { type BoardClient, LEVEL_TOO_LOW } from "./client";
+import type { BoardClient } from "./client";
 import { scaleToFit } from "./geometry";
 import { type BoardDocument, newId, PAGES_MAX } from "./model";
 import type { PdfNotes } from "./pdf";
@@ -92,37 +92,18 @@ export class SlidePicker {
 
     const id = replaces?.id ?? newId();
     let pageCount = 0;
-    let isDocument = true;
     for await (const canvas of canvasesOf(file, notes)) {
       const image = await jpegOf(canvas);
       // A phone would run out of memory before the canvases are collected.
       canvas.width = 0;
       pageCount += 1;
-      isDocument &&= await this.uploadForDocument(`/documents/${id}/slides/${pageCount}`, image);
-      if (!isDocument) await this.addAsPage(image, show && pageCount === 1);
+      await client.uploadSlide(`/documents/${id}/slides/${pageCount}`, image);
       this.setAdded((this.added ?? 0) + 1);
     }
 
-    if (isDocument) await client.finishDocument(id, { title: titleOf(file), pageCount, show });
+    await client.finishDocument(id, { title: titleOf(file), pageCount, show });
     if (lacksFont) client.call.say(t("lacksFont", { name }));
     else if (!this.purpose.show) client.call.say(t(replaces ? "replaced" : "addedUnshown", { name }));
-  }
-
-  /** False in a cluster that is being upgraded, and has no documents yet. */
-  private async uploadForDocument(path: string, image: Blob): Promise<boolean> {
-    try {
-      await this.client.uploadSlide(path, image);
-      return true;
-    } catch (error) {
-      if (error instanceof Refusal && error.code === LEVEL_TOO_LOW) return false;
-      throw error;
-    }
-  }
-
-  private async addAsPage(image: Blob, show: boolean): Promise<void> {
-    const page = newId();
-    await this.client.uploadSlide(`/pages/${page}/slide`, image);
-    if (show) this.client.turnTo(page);
   }
 
   private setAdded(added: number | undefined): void {

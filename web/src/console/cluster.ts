@@ -11,7 +11,6 @@ export interface Status {
   logBytes: number;
   storeBytes: number;
   nodes: Member[];
-  /** Absent on older nodes. */
   storage?: { collections: CollectionCounts[] } | null;
 }
 
@@ -38,7 +37,7 @@ export interface Member {
   leads: boolean;
   /** The node that answers has a link to it, or is it. */
   linked: boolean;
-  /** Absent on older nodes, and on those without a link. */
+  /** Absent on nodes without a link. */
   engines?: EngineStatus[];
 }
 

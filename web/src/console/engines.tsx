@@ -8,7 +8,7 @@ import { type Column, Table } from "./kit/table";
 
 const ENGINES = ["speech", "language", "translation", "faces", "text", "voice"] as const;
 
-/** Nothing in a cluster of older nodes, which do not tell their engines. */
+/** Nothing if no node has told its engines. */
 export function Engines({ nodes }: { nodes: NodeState[] }): JSX.Element | null {
   if (!nodes.some(({ engines }) => engines)) return null;
 

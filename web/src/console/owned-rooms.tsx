@@ -1,7 +1,7 @@
 // Rooms that accounts own: their list, and an account's right to own them.
 
 import type { JSX } from "preact";
-import { type Api, Refusal } from "../core/api";
+import type { Api } from "../core/api";
 import type { Schemas } from "../schemas";
 import { t } from "../words/console-owned";
 import { Action, Mark } from "./kit/controls";
@@ -17,7 +17,6 @@ import { readOwned, TransferButton } from "./transfer";
 type OwnedRoom = Schemas["OwnedRoom"];
 
 const EVERY_MS = 10_000;
-const FEATURE_NOT_YET = "5011";
 
 interface Props {
   api: Api;
@@ -109,12 +108,7 @@ export function RoomOwnerChoice({ isChosen }: { isChosen: boolean }): JSX.Elemen
 
 /** Gives a new account its mark. */
 export async function markRoomOwner(api: Api, user: string): Promise<void> {
-  try {
-    await api.ask("PUT", ownerPath(user));
-  } catch (error) {
-    if (!(error instanceof Refusal) || error.code !== FEATURE_NOT_YET) throw error;
-    throw new Refusal(error.status, error.code, t("notMarkedYet"), "");
-  }
+  await api.ask("PUT", ownerPath(user));
 }
 
 function ownerPath(user: string): string {

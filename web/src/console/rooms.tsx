@@ -215,7 +215,7 @@ function RoomDetail({
 
 async function look(api: Api, room: string): Promise<{ participants: Participant[]; notes: Note[] }> {
   const { participants = [] } = await api.room<{ participants?: Participant[] }>("ListParticipants", { room });
-  // A node of an older program has no notes, and one without a leader cannot list them: the roster is shown anyway.
+  // A node without a leader cannot list the notes: the roster is shown anyway.
   const pinned = await api.get<Schemas["Notes"]>(notesPath(room)).catch(() => undefined);
   return { participants, notes: pinned?.notes ?? [] };
 }

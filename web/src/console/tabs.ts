@@ -12,8 +12,6 @@ export const TAB_GROUPS = ["groupCalls", "groupMedia", "groupChat", "groupDelive
 export interface Tab {
   /** Its address is `#name`. */
   name: string;
-  /** A released address, which bookmarks still have. */
-  formerName?: string;
   /** Absent: it stands above the groups. */
   group?: (typeof TAB_GROUPS)[number];
   icon: ConsoleIconName;
@@ -200,7 +198,6 @@ export const TABS: Tab[] = [
   {
     name: "audit-log",
     group: "groupAdministration",
-    formerName: "trail",
     icon: "log",
     title: () => t("tabAuditLog"),
     about: () => t("aboutAuditLog"),

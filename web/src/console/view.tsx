@@ -66,7 +66,7 @@ function Console({
   const tabs = useMemo(() => TABS.filter(({ name }) => offers?.(name) ?? true), [offers]);
   const unused = useUnusedTabs(api, tabs);
   const { tab: name, application, path } = readAddress(address);
-  const tab = tabs.find((one) => one.name === name || one.formerName === name) ?? tabs[0];
+  const tab = tabs.find((one) => one.name === name) ?? tabs[0];
 
   // A problem belongs to the page on which it arose.
   const [lastProblem, setLastProblem] = useState<{ address: string; problem: unknown }>();

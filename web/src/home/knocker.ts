@@ -10,8 +10,8 @@ import { Account, isLoginOver } from "./account";
 
 /** The codes of a login that is disabled or deleted. */
 const ACCOUNT_ENDED = [3001, 3003];
-/** The room is another application's, or the cluster is not upgraded yet. */
-const NOT_VERIFIABLE = [1071, 5011];
+/** The room is another application's. */
+const NOT_VERIFIABLE = 1071;
 
 /** Undefined unless somebody is signed in, and comes by a link. `room` is the one that the address names. */
 export async function signedInKnocker(room: string | undefined): Promise<Knocker | undefined> {
@@ -60,8 +60,7 @@ class AccountKnocker implements Knocker {
 
     const code = Number(/"code":\s*(\d+)/.exec(answer.body)?.[1]);
     if (ACCOUNT_ENDED.includes(code)) return signedOut();
-    // An older node does not have the route.
-    return answer.status === 404 || NOT_VERIFIABLE.includes(code) ? undefined : answer;
+    return code === NOT_VERIFIABLE ? undefined : answer;
   }
 }
 

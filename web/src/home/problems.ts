@@ -12,7 +12,6 @@ const CAUSES = {
   2005: "stillRuns",
   3007: "mayNotOwn",
   3031: "tooMany",
-  5011: "notYet",
 } as const;
 
 /** What happened and what to do. The title of a known cause says both. */

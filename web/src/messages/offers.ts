@@ -40,8 +40,8 @@ export async function senderRights(client: Client, { sender, at }: Message): Pro
 
 /** Recalls one's own message. When the time for that is over, the server may still let its sender delete it. */
 export function deleteOwn(client: Client, conversation: string, seq: number): Promise<unknown> {
-  return client.recall(conversation, seq).catch((error: RequestError) => {
-    if (error.errorName !== "TooLate") throw error;
+  return client.changes.make(conversation, { kind: "recall", seq }).catch((error: RequestError) => {
+    if (error.name !== "TooLate") throw error;
     return client.ask({ withdraw: { conversation, seq, how: "GONE_HOW_DELETED" } });
   });
 }

@@ -27,11 +27,11 @@ export function keptPresence(user: string): Presence {
 /** Tells the server what was chosen on an earlier visit. */
 export function restorePresence(client: Client): void {
   const { status, text } = keptPresence(client.user);
-  if (status !== "STATUS_ONLINE" || text !== "") client.status(status, text).catch(() => {});
+  if (status !== "STATUS_ONLINE" || text !== "") client.announcePresence(status, text).catch(() => {});
 }
 
 export async function choosePresence(client: Client, presence: Presence): Promise<void> {
-  await client.status(presence.status, presence.text);
+  await client.announcePresence(presence.status, presence.text);
   try {
     localStorage.setItem(KEPT, JSON.stringify({ ...presence, user: client.user }));
   } catch {

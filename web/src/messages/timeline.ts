@@ -227,8 +227,8 @@ export class Timeline {
       react: ({ seq }, reaction) => this.react(seq, reaction),
       openMenu: ({ seq }, anchor, only) => this.carry(this.openMenu(seq, anchor, only)),
       joinCall: () => this.carry(openCall(client, () => client.calls.join(id)).catch(explain)),
-      resend: ({ cmid }) => void client.resend(id, cmid),
-      discard: ({ cmid }) => void client.discard(id, cmid),
+      resend: ({ cmid }) => client.outbox.resend(cmid),
+      discard: ({ cmid }) => void client.outbox.discard(cmid),
       reveal: host.reveal,
     };
   }
@@ -263,7 +263,14 @@ export class Timeline {
   private react(seq: number, reaction: string): void {
     // A bubble is not drawn again when only the user's own reactions have arrived.
     const message = this.rows.messages().find((one) => one.seq === seq);
-    this.carry(this.client.react(this.conversation.id, seq, reaction, message?.ownReactions.includes(reaction)));
+    this.carry(
+      this.client.changes.make(this.conversation.id, {
+        kind: "react",
+        seq,
+        reaction,
+        on: !message?.ownReactions.includes(reaction),
+      }),
+    );
   }
 
   /** From now on the log shows the newest messages. */

@@ -3,7 +3,6 @@
 import { type RemoteParticipant, RoomEvent } from "livekit-client";
 import { askRoom } from "../admission/hosts";
 import type { CallContext } from "../call/features";
-import { Refusal } from "../core/api";
 import { keepForTab, keptForTab } from "../join/invitation";
 import type { Schemas } from "../schemas";
 import type { Poll, PollResult } from "./model";
@@ -114,9 +113,8 @@ export class PollsState {
       if (result?.poll.state === "open") pauseMs = COUNT_EVERY_MS;
       for (const listener of this.listeners) listener();
       this.call.redraw();
-    } catch (error) {
-      const isOlderNode = error instanceof Refusal && error.status === 404 && this.polls.length === 0;
-      if (!isOlderNode) pauseMs = ASK_AGAIN_MS;
+    } catch {
+      pauseMs = ASK_AGAIN_MS;
     }
 
     if (turn !== this.turn) return;

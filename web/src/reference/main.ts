@@ -1,7 +1,7 @@
 // The API reference at /docs/api, drawn from the node's own OpenAPI document.
 
 import { h, setText, show } from "../core/dom";
-import { type ApiDocument, type Operation, type Topic, asObject, matches, sortedOperations, tagOf } from "./openapi";
+import { type ApiDocument, type Operation, type Topic, asObject, matches, sortedOperations } from "./openapi";
 import { operationDetails, operationSummary } from "./operation";
 import { SchemaView, lazyDetails, schemaId } from "./schema";
 
@@ -73,9 +73,7 @@ function topicSection({ name, page }: Topic, operations: Operation[], view: Sche
     const { method, path, operationId, summary = "", description = "", parameters = [] } = operation;
     const words = [name, method, path, operationId, summary, description, ...parameters.map(({ name }) => name)];
     const draw = () => operationDetails(operation, view, ORIGIN);
-    const entry = makeEntry(operationId, operationSummary(operation), words.join(" "), draw);
-    Object.assign(entry.element.dataset, { tag: tagOf(operation), path });
-    return entry;
+    return makeEntry(operationId, operationSummary(operation), words.join(" "), draw);
   });
   return makeSection(`topic-${name.toLowerCase().replace(/\W+/g, "-")}`, name, entries, page);
 }
@@ -125,19 +123,9 @@ function filterSection({ element, link, count, entries }: Section): void {
   show(link, found > 0);
 }
 
-/** What a fragment names. Released links have `#tag-NAME`, for the operation with that tag and the shortest path. */
-function targetOf(fragment: string): HTMLElement | null {
-  const tag = /^#tag-([\w.-]+)$/.exec(fragment)?.[1];
-  if (!tag) return document.getElementById(fragment.slice(1));
-
-  const segments = ({ dataset }: HTMLElement) => dataset.path?.split("/").length ?? 0;
-  const tagged = Array.from(document.querySelectorAll<HTMLElement>(`[data-tag="${tag}"]`));
-  return tagged.sort((a, b) => segments(a) - segments(b))[0] ?? null;
-}
-
 /** Opens what a fragment names, even if the search hides it. */
 function reveal(parts: Part[], fragment: string): void {
-  const target = targetOf(fragment);
+  const target = document.getElementById(fragment.slice(1));
   if (!target) return;
 
   if (target.closest("[hidden]")) {

@@ -61,7 +61,6 @@ interface OperationObject {
   operationId: string;
   summary?: string;
   description?: string;
-  tags?: string[];
   deprecated?: boolean;
   security?: object[];
   parameters?: Parameter[];
@@ -112,12 +111,6 @@ export function sortedOperations(api: ApiDocument): Operation[] {
       a.path.localeCompare(b.path) ||
       METHODS.indexOf(a.method) - METHODS.indexOf(b.method),
   );
-}
-
-/** A tag is the second segment of the path, which outside `/v1` can be a parameter. */
-export function tagOf({ tags, path }: Operation): string {
-  const tag = tags?.[0];
-  return tag && !tag.startsWith("{") ? tag : (path.split("/")[1] ?? "");
 }
 
 export function asObject(schema: Schema | undefined): SchemaObject {

@@ -105,7 +105,7 @@ test("a node that stops answering keeps its line, and counts no more", () => {
 });
 
 test("a finding of a newer node keeps the server's words", () => {
-  const finding = { severity: "warning", text: "The roof leaks.", action: "Mend it.", node: 1_000 } as const;
+  const finding = { severity: "warning", text: "The roof leaks.", action: "Mend it.", manual: "/docs/", node: 1_000 } as const;
   assert.deepEqual(wordsOf({ ...finding, kind: "roof" }), ["The roof leaks.", "Mend it."]);
   assert.equal(wordsOf({ ...finding, kind: "unreachable" })[0], "Node 1000 cannot be reached.");
 });

@@ -80,8 +80,15 @@ test("a language is taken by its name or its tag, and is shown even if it is mal
   assert.ok(isSameLanguage("eng", "EN") && isSameLanguage("pt_br", "pt-BR") && !isSameLanguage("pt", "pt-BR"));
 });
 
-const SILENT: Material = { info: { duration: 9, video: [], audio: [] }, files: [], tracks: {} };
-const SUBTITLED: Material = { ...SILENT, tracks: { subtitles: [{ language: "en", offered: true } as Track] } };
+const SILENT: Material = {
+  info: { duration: 9, video: [], audio: [] },
+  files: [],
+  tracks: { subtitles: [], chapters: [], audio: [] },
+};
+const SUBTITLED: Material = {
+  ...SILENT,
+  tracks: { ...SILENT.tracks, subtitles: [{ language: "en", offered: true } as Track] },
+};
 
 function stepsOf(job: Job, fields: Record<string, string>, material: Material) {
   const request = requestOf(job, (name) => fields[name] ?? "", material);

@@ -20,7 +20,7 @@ test("links are recognised below the server's path, and nowhere else", () => {
   assert.deepEqual(read("m/ABCdefghjk/")?.lookup, { path: "/v1/short-links/open", code: "abc-defg-hjk" });
   assert.equal(read("s/abc-defg-hjk")?.kind, "stream");
   assert.equal(read("r/abc-defg-hjk")?.kind, "recording");
-  assert.equal(read("watch/show?way=hls&txTime=1#token=x")?.lookup?.path, "/v1/streams/show/card?txTime=1");
+  assert.equal(read("watch/show?way=hls&txTime=1#token=x")?.lookup?.path, "/v1/streams/show/details?txTime=1");
 
   const others = ["//example.net/stoa/m/abc-defg-hjk", "/m/abc-defg-hjk", "/stoa2/?room=a", "m/short", "watch/a/b", ""];
   for (const address of others) assert.equal(read(address), undefined, address);

@@ -10,7 +10,7 @@ test("a kept status is restored for who chose it, and not for the browser's next
   Object.defineProperty(globalThis, "localStorage", {
     value: { getItem: items.get.bind(items), setItem: items.set.bind(items) },
   });
-  const client = { user: "pupil", status: async () => {} } as unknown as Client;
+  const client = { user: "pupil", announcePresence: async () => {} } as unknown as Client;
   const chosen: Presence = { status: "STATUS_AWAY", text: "At the doctor's" };
 
   await choosePresence(client, chosen);

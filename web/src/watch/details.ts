@@ -51,23 +51,21 @@ const EMPTY = {
 
 /** The details after an answer. A call's name outlasts its stream; its chat ends with it. */
 export function readDetails(wire: WireDetails, before?: StreamDetails): StreamDetails {
-  const times = {
+  const details = {
+    ...EMPTY,
+    ...wire,
     startsAt: Number(wire.startsAt ?? 0),
     startedAt: Number(wire.startedAt ?? 0),
     endedAt: Number(wire.endedAt ?? 0),
   };
-  const details = { ...EMPTY, ...wire, ...times };
   return before?.call === true && !details.call && !details.live
     ? { ...details, call: true, chat: false, room: before.room }
     : details;
 }
 
-/**
- * The path of a stream's details, without a signature. It has the released name, which the older nodes of a cluster
- * that is being upgraded know too.
- */
+/** The path of a stream's details, without a signature. */
 export function detailsPath(place: Place): string {
-  return `/v1/streams/${encodeURIComponent(place.stream)}/card`;
+  return `/v1/streams/${encodeURIComponent(place.stream)}/details`;
 }
 
 /** The stream's title, or else its name or its call's. Undefined where an account owns it: that name is random. */

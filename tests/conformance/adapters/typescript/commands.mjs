@@ -10,7 +10,7 @@ const fileOf = (content) => (content?.file ?? content?.image ?? content?.voice ?
  * @property {(fields: object) => Promise<object>} open Starts a client by the fields of the command `open`.
  * @property {(client: object) => Promise<void>} logOut
  * @property {(client: object, event: "suspend" | "resume" | "networkChanged") => unknown} lifecycle
- * @property {(path: string) => Promise<object>} pick What `queueFile` takes for a file of the runner.
+ * @property {(path: string) => Promise<object>} pick A file of the runner, as a `Blob` or as a phone's `{ path }`.
  * @property {(client: object, file: object, path: string) => Promise<void>} download
  * @property {(line: string) => void} log
  */
@@ -37,7 +37,7 @@ export class Commands {
       if (this.#client?.storeFailure) throw this.#client.storeFailure;
       return { ok, ms: performance.now() - started };
     } catch (error) {
-      return { error: `${error.errorName ?? error.name}: ${error.message}`, ms: performance.now() - started };
+      return { error: `${error.name}: ${error.message}`, ms: performance.now() - started };
     }
   }
 
@@ -59,15 +59,15 @@ export class Commands {
   logOut = () => this.#app.logOut(this.#client);
 
   watch({ conversation, thread }) {
-    this.#watched.set(`${conversation}/${thread}`, { conversation, thread });
-    const entered = this.#client.enter(conversation);
-    this.#inBackground(thread ? entered.then(() => this.#client.threads.older(conversation, thread)) : entered);
+    this.unwatch({ conversation, thread });
+    const window = this.#client.openTimeline(conversation, { thread });
+    this.#watched.set(`${conversation}/${thread}`, { conversation, thread, window });
+    this.#inBackground(window.loaded);
   }
 
   unwatch({ conversation, thread }) {
+    this.#watched.get(`${conversation}/${thread}`)?.window.close();
     this.#watched.delete(`${conversation}/${thread}`);
-    if (![...this.#watched.values()].some((other) => other.conversation === conversation))
-      this.#client.leave(conversation);
   }
 
   watchThreads({ conversation }) {
@@ -77,7 +77,7 @@ export class Commands {
   }
 
   async send({ conversation, text, replyTo, mentions, thread, waitForSent }) {
-    const outgoing = await this.#client.queue(conversation, textContent(text), { replyTo, mentions, thread });
+    const outgoing = await this.#channel(conversation).queueMessage({ text, replyTo, mentions, thread });
 
     const isSent = () => !this.#client.conversation(conversation).outgoing.includes(outgoing);
     if (waitForSent) await this.#until("messages", () => isSent() || outgoing.failure !== undefined);
@@ -86,27 +86,29 @@ export class Commands {
   }
 
   async sendFile({ conversation, path, name }) {
-    const { cmid } = await this.#client.queueFile(conversation, await this.#app.pick(path), name);
+    const picked = await this.#app.pick(path);
+    const blob = this.#client.openFile ? await this.#client.openFile(picked) : picked;
+    const { cmid } = await this.#channel(conversation).queueMessage({ files: [{ blob, name }] });
     return { cmid: toHex(cmid) };
   }
 
   async search({ words, conversation }) {
-    const found = await this.#client.search(words, conversation);
+    const found = await this.#client.searchOffline(words, conversation);
     return { found: found.map((one) => ({ conversation: one.conversation, seq: one.message.seq })) };
   }
 
   async older({ conversation, thread }) {
-    await (thread ? this.#client.threads.older(conversation, thread) : this.#client.older(conversation));
+    await this.#watched.get(`${conversation}/${thread}`).window.older();
   }
 
-  resend = ({ conversation, cmid }) => this.#inBackground(this.#client.resend(conversation, fromHex(cmid)));
-  discard = ({ conversation, cmid }) => this.#client.discard(conversation, fromHex(cmid));
-  edit = ({ conversation, seq, text }) => this.#client.edit(conversation, seq, textContent(text));
-  recall = ({ conversation, seq }) => this.#client.recall(conversation, seq);
-  hide = ({ conversation, seq }) => this.#client.hide(conversation, seq);
-  react = ({ conversation, seq, reaction, remove }) => this.#client.react(conversation, seq, reaction, remove);
-  markRead = ({ conversation, thread }) =>
-    thread ? this.#client.threads.read(conversation, thread) : this.#client.read(conversation);
+  resend = ({ conversation, cmid }) => this.#inBackground(this.#channel(conversation).retryMessage(fromHex(cmid)));
+  discard = ({ conversation, cmid }) => this.#channel(conversation).discardMessage(fromHex(cmid));
+  edit = ({ conversation, seq, text }) => this.#channel(conversation).updateMessage(seq, { text });
+  recall = ({ conversation, seq }) => this.#channel(conversation).recallMessage(seq);
+  hide = ({ conversation, seq }) => this.#channel(conversation).deleteMessage(seq, { forMe: true });
+  react = ({ conversation, seq, reaction, remove }) =>
+    this.#channel(conversation)[remove ? "deleteReaction" : "sendReaction"](seq, reaction);
+  markRead = ({ conversation, thread }) => this.#channel(conversation).markRead({ thread });
   pin = ({ conversation, on }) => this.#client.settings.pin(conversation, on);
   mute = ({ conversation, on }) => this.#client.settings.mute(conversation, on);
   draft = ({ conversation, text }) => this.#client.settings.draft(conversation, text);
@@ -114,10 +116,12 @@ export class Commands {
     cmid: toHex(await this.#client.scheduled.add(conversation, at, textContent(text))),
   });
   cancelScheduled = ({ cmid }) => this.#client.scheduled.cancel(fromHex(cmid));
-  createGroup = async ({ name, members }) => ({ conversation: await this.#client.createGroup(name, members) });
+  createGroup = async ({ name, members }) => ({
+    conversation: (await this.#client.createChannel({ name, members, kind: "private" })).id,
+  });
   requestFriend = async ({ user }) => void (await this.#client.roster.request(user));
   answerFriend = ({ user, accept }) => this.#client.roster.answer(user, accept);
-  setPresence = ({ status }) => this.#client.status(`STATUS_${status.toUpperCase()}`);
+  setPresence = ({ status }) => this.#client.setPresence(status);
   joinLive = ({ room }) => this.#client.live.join(room);
   sendLive = ({ room, text }) => this.#client.live.send(room, textContent(text));
   setPushToken = ({ provider, token }) =>
@@ -129,7 +133,7 @@ export class Commands {
   }
 
   async fetchFile({ conversation, seq, path }) {
-    const message = this.#client.conversation(conversation).log.messages.find((one) => one.seq === seq);
+    const message = this.#client.conversation(conversation).message(seq);
     await this.#app.download(this.#client, fileOf(message.content), path);
   }
 
@@ -144,7 +148,10 @@ export class Commands {
       synced: client.synced,
       unread: list.reduce((sum, { unread }) => sum + unread, 0),
       conversations: list.slice(0, this.#rows).map((conversation) => conversationRow(client, conversation)),
-      timelines: [...this.#watched.values()].map((target) => ({ ...target, messages: timeline(client, target) })),
+      timelines: [...this.#watched.values()].map(({ window, ...target }) => ({
+        ...target,
+        messages: timeline(client, window),
+      })),
       threads: threads.map(({ root, replies, unread, following }) => ({
         conversation: this.#threadsOf,
         root,
@@ -167,6 +174,10 @@ export class Commands {
         [...client.live.rooms].map(([room, { pinned }]) => [room, pinned ? liveRow(pinned).text : ""]),
       ),
     };
+  }
+
+  #channel(conversation) {
+    return this.#client.channel(conversation);
   }
 
   #until(event, isDone) {
@@ -208,10 +219,7 @@ function conversationRow(client, { id, title, unread, threadUnread, mentioned, p
   };
 }
 
-function timeline(client, { conversation: id, thread }) {
-  const conversation = client.conversation(id);
-  const shown = conversation.timeline(thread);
-
+function timeline(client, { messages: shown, unsent: waiting }) {
   const sent = shown.map(({ seq, cmid, sender, content, edited, replyTo, reactions, ownReactions, replies }) => ({
     status: "sent",
     seq,
@@ -224,7 +232,7 @@ function timeline(client, { conversation: id, thread }) {
     ownReactions,
     replies,
   }));
-  const unsent = conversation.unsent(thread).map(({ cmid, content, options, failure, failureName }) => ({
+  const unsent = waiting.map(({ cmid, content, options, failure, failureName }) => ({
     status: failure ? "failed" : "pending",
     cmid: toHex(cmid),
     sender: client.user,

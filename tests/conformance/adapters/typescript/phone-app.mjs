@@ -24,8 +24,9 @@ export function phoneApp({ logIn, openChat }, phone) {
       const client = await openChat({ url, user, tokens });
 
       // The system may empty a picker's folder as soon as the app has had its turn.
-      const queueFile = client.queueFile.bind(client);
-      client.queueFile = (id, file, name) => queueFile(id, file, name).finally(() => rm(phone.realPath(file.path)));
+      const queueFiles = client.queueFiles.bind(client);
+      client.queueFiles = (id, text, files, ...others) =>
+        queueFiles(id, text, files, ...others).finally(() => rm(phone.realPath(files[0].blob.path)));
       return client;
     },
     logOut: (client) => client.erase(),

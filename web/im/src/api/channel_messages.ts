@@ -4,6 +4,7 @@ import { ChatError } from "../chat_error.js";
 import type { Client } from "../core_client.js";
 import { canonicalId } from "../ids.js";
 import type { Found } from "../search.js";
+import type { Intent } from "../state/change.js";
 import type { Conversation, Outgoing } from "../state/conversation.js";
 import { errorOf } from "../state/failure.js";
 import { type Message, readMessage } from "../state/log.js";
@@ -11,7 +12,7 @@ import type { MessageReceipts } from "../state/receipts.js";
 import type { TimelineWindow } from "../state/window.js";
 import type { TimelineOptions } from "../state/windows.js";
 import { type Long, long } from "../wire.js";
-import { checked, contentOf, endOf, enumOf, filesOf, invalid, millisecondsOf, optionsOf } from "./input.js";
+import { checked, contentOf, endOf, filesOf, flagOf, invalid, millisecondsOf, optionsOf } from "./input.js";
 import { readEdit, timeOf } from "./output.js";
 import { paged } from "./paging.js";
 import { queryThreads, searchMessages } from "./queries.js";
@@ -69,7 +70,8 @@ export class ChannelMessages {
     const { files = [], ...body } = message;
     const options = optionsOf(message);
 
-    if (files.length === 0) return this.client.queue(this.id, contentOf(body as MessageBody), options, message.cmid);
+    if (files.length === 0)
+      return this.client.queueContent(this.id, contentOf(body as MessageBody), options, message.cmid);
     return this.client.queueFiles(this.id, message.text ?? "", filesOf(message), options, message.cmid);
   }
 
@@ -78,13 +80,13 @@ export class ChannelMessages {
     const outgoing = this.state.outgoing.find((one) => one.cmid === cmid);
     if (outgoing === undefined) throw new ChatError("NotQueued", 0, "No such message waits to be sent.");
 
-    await this.client.resend(this.id, cmid);
+    this.client.outbox.resend(cmid);
     return this.outcomeOf(outgoing);
   }
 
   /** Gives up a message of `state.outgoing`. False if the server may have it: it then appears as any other. */
   discardMessage(cmid: string): boolean {
-    return this.client.discard(this.id, cmid);
+    return this.client.outbox.discard(cmid);
   }
 
   /** Has the server send a message later. Resolves with its `cmid`, which can replace or cancel it. */
@@ -99,40 +101,39 @@ export class ChannelMessages {
     const content = contentOf(update, ["mentions", "mentionAll", "data"]);
     const hasOptions = (mentions ?? mentionAll ?? data) !== undefined;
     const options = { ...optionsOf(update), clearMentions: mentions?.length === 0 };
-    await this.client.edit(this.id, seq, content, hasOptions ? options : undefined);
+    await this.change({ kind: "edit", seq: Number(seq), content, options: hasOptions ? options : undefined });
   }
 
   /** Deletes one's own message for everybody, or as an administrator another's. `forMe` deletes any for the user. */
   async deleteMessage(seq: number, options: { forMe?: boolean } = {}): Promise<void> {
-    if (checked(options, ["forMe"]).forMe === true) return this.client.hide(this.id, seq);
+    if (checked(options, ["forMe"]).forMe === true) return this.change({ kind: "hide", seq: Number(seq) });
     await this.client.request("withdraw", { conversation: this.id, seq, how: "GONE_HOW_DELETED" });
   }
 
   /** Takes one's own message back. Unlike a deleted one, it leaves a placeholder. */
   recallMessage(seq: number): Promise<void> {
-    return this.client.recall(this.id, seq);
+    return this.change({ kind: "recall", seq: Number(seq) });
   }
 
   pinMessage(seq: number): Promise<void> {
-    return this.client.pin(this.id, seq, true);
+    return this.change({ kind: "pin", seq: Number(seq), on: true });
   }
 
   unpinMessage(seq: number): Promise<void> {
-    return this.client.pin(this.id, seq, false);
+    return this.change({ kind: "pin", seq: Number(seq), on: false });
   }
 
   sendReaction(seq: number, reaction: string): Promise<void> {
-    return this.client.react(this.id, seq, reaction);
+    return this.change({ kind: "react", seq: Number(seq), reaction, on: true });
   }
 
   deleteReaction(seq: number, reaction: string): Promise<void> {
-    return this.client.react(this.id, seq, reaction, true);
+    return this.change({ kind: "react", seq: Number(seq), reaction, on: false });
   }
 
   /** Reports another user's message to the moderators. */
   async flagMessage(seq: number, options: FlagOptions = {}): Promise<void> {
-    const { reason, comment } = checked(options, ["reason", "comment"]);
-    await this.client.report(this.id, seq, enumOf("REPORT_REASON", reason) ?? "REPORT_REASON_OTHER", comment);
+    await this.client.rest.ask("POST", "/reports", { conversation: this.id, seq: String(seq), ...flagOf(options) });
   }
 
   /** Fetches a message. Undefined if the user cannot see it. */
@@ -177,7 +178,7 @@ export class ChannelMessages {
 
   /** Who has read and received a message. */
   getReceipts(seq: number): Promise<MessageReceipts> {
-    return this.client.receipts(this.id, seq);
+    return this.client.receipts.of(this.id, Number(seq));
   }
 
   search(query: string, options: PageOptions & { sender?: string } = {}): Paged<Found> {
@@ -202,7 +203,7 @@ export class ChannelMessages {
     const { thread } = checked(options, ["thread"]);
     if (thread !== undefined) return this.client.threads.read(this.id, thread);
 
-    this.client.read(this.id);
+    this.client.receipts.read(this.id);
     if (this.state.isMarked("unread")) await this.client.settings.mark(this.id, "unread", false);
   }
 
@@ -217,16 +218,16 @@ export class ChannelMessages {
 
   /** Shows the others that the user is typing. Call it on every key. */
   keystroke(): void {
-    this.client.typing(this.id, true);
+    this.client.typing.typing(this.id, true);
   }
 
   stopTyping(): void {
-    this.client.typing(this.id, false);
+    this.client.typing.typing(this.id, false);
   }
 
   /** Leaves it out of the user's badges and pushes; a community with all of its channels. */
   async mute(end: Until = {}): Promise<void> {
-    await this.client.changes.make(this.id, { kind: "settings", mutedUntil: endOf(end, this.client.serverNow()) });
+    await this.change({ kind: "settings", mutedUntil: endOf(end, this.client.serverNow()) });
   }
 
   unmute(): Promise<void> {
@@ -286,6 +287,11 @@ export class ChannelMessages {
 
   async setFolders(names: string[]): Promise<void> {
     await this.client.request("conversationSet", { conversation: this.id, folders: { names } });
+  }
+
+  /** Shows a change at once, keeps it in the store, and resolves when the server has it. */
+  private change(intent: Intent): Promise<void> {
+    return this.client.changes.make(this.id, intent);
   }
 
   private async outcomeOf(outgoing: Outgoing): Promise<Message> {

@@ -7,8 +7,17 @@ import { ChatError } from "../chat_error.js";
 import { base64Of } from "../custom_data.js";
 import type { Custom, GroupRules } from "../schema/model.js";
 import type { NewFile } from "../state/outgoing_files.js";
-import { type Content, FOREVER, type Options } from "../wire.js";
-import type { ChannelRules, CustomContent, MessageBody, MessageOptions, NewMessage, Time, Until } from "./types.js";
+import { type Content, FOREVER, type Options, type ReportReason } from "../wire.js";
+import type {
+  ChannelRules,
+  CustomContent,
+  FlagOptions,
+  MessageBody,
+  MessageOptions,
+  NewMessage,
+  Time,
+  Until,
+} from "./types.js";
 
 const FILES_MAX = 10;
 const BODY_FIELDS = ["text", "custom", "location", "content"] as const;
@@ -147,6 +156,12 @@ export function optionsOf(message: MessageOptions): Options {
     priority: enumOf("PRIORITY", message.priority),
   };
   return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined));
+}
+
+/** The reason and the comment of a report. */
+export function flagOf(options: FlagOptions): { reason: ReportReason; comment: string } {
+  const { reason, comment = "" } = checked(options, ["reason", "comment"]);
+  return { reason: enumOf("REPORT_REASON", reason) ?? "REPORT_REASON_OTHER", comment };
 }
 
 function customOf(custom: CustomContent): Custom {

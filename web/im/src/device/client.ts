@@ -95,12 +95,6 @@ export class DeviceClient extends Client {
     }
   }
 
-  /** Copies a file into the store, uploads it and sends it. Rejects if it cannot be read, or there is no room. */
-  override async queueFile(id: string, file: LocalFile | Blob, name: string, options?: Options): Promise<Outgoing> {
-    const blob = "size" in file && "slice" in file ? file : await this.openFile(file);
-    return super.queueFile(id, blob, name, options);
-  }
-
   /** Copies the files into the store first. */
   override async queueFiles(
     id: string,

@@ -52,18 +52,22 @@ function OneComposer({ conversation: id, thread, replyTo, onReplyEnd, pickFiles 
     work.catch((error) => setFailure(failureText(error)));
   };
   const send = (): void => {
-    carry(client.queue(id, { text: { text: words } }, options));
+    carry(client.queueContent(id, { text: { text: words } }, options));
     setText("");
     onReplyEnd?.();
   };
   const attach = async (): Promise<void> => {
     const files = (await pickFiles?.()) ?? [];
-    for (const file of files) await client.queueFile(id, file, file.name, options);
+    for (const file of files) {
+      const blob = await client.openFile(file);
+      await client.queueFiles(id, "", [{ blob, name: file.name, voiceMs: 0 }], options);
+    }
     if (files.length > 0) onReplyEnd?.();
   };
   const write = (next: string): void => {
     setText(next);
-    client.typing(id, next !== "");
+    if (next === "") client.channel(id).stopTyping();
+    else client.channel(id).keystroke();
   };
 
   return (

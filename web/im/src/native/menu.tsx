@@ -70,7 +70,8 @@ function Choices(props: MenuProps & { onStep: (step: Step) => void }): ReactElem
     onClose();
     choose();
   };
-  const hide = (): void => actions.carry(Promise.all(seqs.map((one) => client.hide(id, one))));
+  const hide = (): void =>
+    actions.carry(Promise.all(seqs.map((one) => client.channel(id).deleteMessage(one, { forMe: true }))));
   const confirm = (question: string, text: string, work: () => Promise<unknown>) => (): void =>
     onStep({ kind: "confirm", question, text, work });
   const recall = confirm(later("reallyDeleteForEveryone"), later("deleteForEveryone"), () =>
@@ -101,7 +102,11 @@ function Choices(props: MenuProps & { onStep: (step: Step) => void }): ReactElem
             key={reaction}
             text={reaction}
             label={later("reactWith", { reaction })}
-            onPress={closing(() => actions.carry(client.react(id, seq, reaction, ownReactions.includes(reaction))))}
+            onPress={closing(() =>
+              actions.carry(
+                client.changes.make(id, { kind: "react", seq, reaction, on: !ownReactions.includes(reaction) }),
+              ),
+            )}
           />
         ))}
       </View>
@@ -118,7 +123,7 @@ function Report({ conversation, message }: { conversation: string; message: Mess
   const send = async (reason: ReportReason): Promise<void> => {
     setProgress("sending");
     try {
-      await client.report(conversation, message.seq, reason);
+      await client.rest.ask("POST", "/reports", { conversation, seq: String(message.seq), reason });
       setProgress("sent");
     } catch (error) {
       setFailure(failureText(error));

@@ -210,7 +210,7 @@ function useReading(id: string, thread: number | undefined, seen: Message | unde
 
   useEffect(() => {
     if (seq === undefined || isInBackground) return;
-    if (thread === undefined) client.read(id);
+    if (thread === undefined) client.receipts.read(client.channel(id).id);
     else client.threads.read(id, thread).catch(() => {});
   }, [client, id, thread, seq, isInBackground]);
 }

@@ -86,7 +86,7 @@ function Responses({
             text={count > 1 ? `${reaction} ${count}` : reaction}
             color="text"
             style={[styles.reaction, { backgroundColor: isOwn ? colors.ownSurface : colors.surface }]}
-            onPress={() => carry(client.react(conversation, seq, reaction, isOwn))}
+            onPress={() => carry(client.changes.make(conversation, { kind: "react", seq, reaction, on: !isOwn }))}
           />
         );
       })}
@@ -101,7 +101,7 @@ function OutgoingRow({ conversation: id, row: { outgoing, joined }, actions }: P
   const client = useChat();
   const isOnline = useChatValue(["state"], ({ state }) => state.kind === "online");
   const { cmid, at, content, options, failure, failureCode, upload } = outgoing;
-  const discard = (): void => void client.discard(id, cmid);
+  const discard = (): void => void client.outbox.discard(cmid);
 
   return (
     <View style={[styles.row, styles.own, joined && styles.joined]}>
@@ -114,9 +114,7 @@ function OutgoingRow({ conversation: id, row: { outgoing, joined }, actions }: P
       </Bubble>
       {failure !== undefined && <Failure text={refusalText(failureCode, failure)} />}
       <View style={styles.responses}>
-        {failure !== undefined && (
-          <Button text={t("sendAgain")} onPress={() => actions.carry(client.resend(id, cmid))} />
-        )}
+        {failure !== undefined && <Button text={t("sendAgain")} onPress={() => client.outbox.resend(cmid)} />}
         {failure !== undefined && <Button text={t("discard")} onPress={discard} />}
         {failure === undefined && (!isOnline || upload !== undefined) && (
           <Button text={t("takeBack")} onPress={discard} />

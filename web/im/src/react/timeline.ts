@@ -39,8 +39,7 @@ type TimelineState = Omit<Timeline, keyof Moves>;
 
 /**
  * A window of a conversation for as long as the component is there. With `thread`, or a number in place of the
- * options, it has the replies to that `seq`. It opens at the message `at`, or where `client.jump` has gone, or else at
- * the end.
+ * options, it has the replies to that `seq`. It opens at the message `at`, or else at the end.
  */
 export function useTimeline(id: string, options?: number | Pick<TimelineOptions, "thread" | "at">): Timeline {
   const client = useChat();

@@ -4,8 +4,7 @@ import { Backlog } from "../backlog.js";
 import { canonicalId, newKey } from "../ids.js";
 import type { Link } from "../link.js";
 import type { Pacer } from "../pacer.js";
-import { LEVEL_KEYS } from "../repetition.js";
-import { ended, isEnded, isError, outcomeUnknown, RequestError, tooMuch } from "../request_error.js";
+import { ended, isEnded, isError, tooMuch } from "../request_error.js";
 import { OutboxRows } from "../store/outbox_rows.js";
 import type { Transaction } from "../store/storage.js";
 import { type Long, long, type Responses, type WireConversation } from "../wire.js";
@@ -139,7 +138,7 @@ export class Changes {
   release(isReset: boolean): void {
     for (const entry of isReset ? this.entries() : []) {
       const { change } = entry;
-      const isGuarded = this.link.level >= LEVEL_KEYS && change.asOf !== undefined;
+      const isGuarded = change.asOf !== undefined;
       if (isGuarded || change.failure !== undefined || !("seq" in change) || change.seq === undefined) continue;
       this.interrupt(entry);
       this.fail(entry, historyReset());
@@ -344,8 +343,6 @@ export class Changes {
     const { change, stage } = entry;
     const conversation = this.conversations.peek(change.conversation);
     const { descriptions } = conversation;
-    // An older server does not recognize a repetition, and may refuse it because the first attempt worked.
-    const isInDoubt = change.isTried === true && this.link.level < LEVEL_KEYS;
 
     let isSkipped = stage === "gone";
     try {
@@ -355,7 +352,7 @@ export class Changes {
     } catch (error) {
       if (signal.aborted || isEnded(error)) return;
       // A mark or a hiding is put in other words if its first attempt has worked.
-      if (!isError(error, "KeyUsed")) return this.fail(entry, isInDoubt ? outcomeUnknown() : error);
+      if (!isError(error, "KeyUsed")) return this.fail(entry, error);
     }
 
     // The server would refuse the edits that a recall has passed.
@@ -380,9 +377,6 @@ export class Changes {
     const { link } = this;
     const { id: key, conversation } = change;
     if (change.kind === "schedule" && this.isOld(change) && change.at < link.serverNow()) throw tooOld();
-    if (change.kind === "edit" && change.options !== undefined && link.level < LEVEL_KEYS) {
-      throw new RequestError(0, "Unsupported", "This server cannot change the options of a message.");
-    }
 
     // These two depend on what other devices and users have done while they waited.
     const isRelative = change.kind === "mark" || change.kind === "unlist";

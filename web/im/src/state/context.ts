@@ -12,8 +12,6 @@ export interface Context {
   host: Host;
   /** The server's time, by which messages expire and mutes end. */
   serverNow(): number;
-  /** The cluster's feature level; 0 before the first connect. */
-  level(): number;
   events: Events;
   storage: Storage;
   archive: Archive;

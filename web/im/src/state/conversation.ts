@@ -132,7 +132,7 @@ export class Conversation {
   last: Message | undefined;
   /** The windows of its views, and those below. */
   readonly windows = new Set<TimelineWindow>();
-  /** The window that `enter` and `jump` move. */
+  /** The window that a view borrows with `followsJumps`. */
   shared: TimelineWindow | undefined;
   /** By root, the windows with the replies before `shared`. */
   readonly earlierReplies = new Map<number, TimelineWindow>();
@@ -178,7 +178,7 @@ export class Conversation {
     return this.head > 0 || this.confirmed.listed;
   }
 
-  /** The messages while it is entered, and for some time after. */
+  /** The messages while the shared window is open, and for some time after. */
   get log(): Log | undefined {
     return this.shared?.log;
   }
@@ -210,7 +210,7 @@ export class Conversation {
     return (this.marks & MARKS[mark]) !== 0;
   }
 
-  /** What `enter` and `jump` show, ascending: the messages outside threads, or with `root` the replies to that. */
+  /** What the shared window shows, ascending: the messages outside threads, or with `root` the replies to that. */
   timeline(root?: number): Message[] {
     const log = this.log ?? this.logs.find((one) => one.has(root));
     if (log === undefined) return [];

@@ -2,7 +2,6 @@
 
 import { Backlog } from "../backlog.js";
 import { canonicalId } from "../ids.js";
-import { LEVEL_KEYS } from "../repetition.js";
 import { isError } from "../request_error.js";
 import { CACHE, CACHE_FORMAT, type Transaction } from "../store/storage.js";
 import { Table } from "../store/table.js";
@@ -11,8 +10,6 @@ import type { Context } from "./context.js";
 import { Conversation, type ConversationRow } from "./conversation.js";
 
 const PAGE = 100;
-/** From this feature level on, a conversation names its community. */
-const LEVEL_COMMUNITY = 6;
 /** The top of the list is stored once more, so that it shows before thousands of rows are read. */
 const FIRST_SCREEN = `${CACHE}firstScreen/${CACHE_FORMAT}`;
 const FIRST_SCREEN_ROWS = 30;
@@ -100,7 +97,6 @@ export class ConversationList {
 
   /** Fetches the groups that an earlier release has left without their communities, and the mutes of unlisted ones. */
   learnCommunities(): void {
-    if (this.context.level() < LEVEL_COMMUNITY) return;
     const unknown = new Set<string>();
     for (const { id, group, community, isDescribed, knowsCommunity } of this.all.values()) {
       if (group !== undefined && isDescribed && !knowsCommunity) unknown.add(id);
@@ -134,10 +130,8 @@ export class ConversationList {
     const conversation = this.get(wire.id);
     const { first, revision, isDescribed } = conversation;
 
-    conversation.knowsCommunity = this.context.level() >= LEVEL_COMMUNITY;
-    // An older server does not say which conversations count, but a count shows it.
-    if (this.context.level() >= LEVEL_KEYS) conversation.countsUnread = wire.noUnread !== true;
-    else if (long(wire.unread) > 0) conversation.countsUnread = true;
+    conversation.knowsCommunity = true;
+    conversation.countsUnread = wire.noUnread !== true;
 
     // Joining a group again brings back what was cleared. Only a fresh response can tell that from an old one.
     const seesMore = wire.firstVisible !== undefined && long(wire.firstVisible) < first;

@@ -54,7 +54,6 @@ export function readMessage(wire: WireMessage): Message {
     thread: threadOf(options),
     replies: wire.thread?.replies ?? 0,
   };
-  // A server of 0.3.0 still sends the options.
   return message.gone === undefined ? message : emptied(message, message.gone);
 }
 

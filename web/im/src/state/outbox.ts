@@ -5,7 +5,6 @@ import type { Files } from "../files/files.js";
 import { PASSING } from "../files/uploads.js";
 import { addressOf, canonicalId } from "../ids.js";
 import type { Link } from "../link.js";
-import { LEVEL_KEYS, LEVEL_TEXTS } from "../repetition.js";
 import { ended, isEnded, RequestError, tooMuch } from "../request_error.js";
 import { keyOf, OutboxRows } from "../store/outbox_rows.js";
 import type { Transaction } from "../store/storage.js";
@@ -28,7 +27,6 @@ const TEXTS_WITH_FILES = {
 const OUTGOING_MAX = 1_000;
 /** Other tabs learn this often how far an upload has come, and so that its tab is awake. */
 const PROGRESS_EVERY_MS = 2_000;
-const FEATURE_NOT_YET = 5011;
 
 /** The stored form of an unsent message. */
 export interface OutboxRow {
@@ -213,7 +211,7 @@ export class Outbox {
   release(isReset: boolean): void {
     for (const entry of isReset ? this.entries.values() : []) {
       const { outgoing } = entry;
-      const isGuarded = this.link.level >= LEVEL_KEYS && outgoing.asOf !== undefined;
+      const isGuarded = outgoing.asOf !== undefined;
       if (isGuarded || !isReply(outgoing) || outgoing.failure !== undefined) continue;
 
       this.interrupt(entry);
@@ -304,9 +302,6 @@ export class Outbox {
     try {
       if (this.link.state.kind === "ended") throw ended();
       if (this.context.host.now() - entry.order > PENDING_MAX_MS) throw tooOld();
-      // An older server would send the text alone.
-      if (outgoing.content.text?.attachments?.length && this.link.level < LEVEL_TEXTS)
-        throw new RequestError(FEATURE_NOT_YET, "FeatureNotYet", "This server takes no text with files.");
       if (outgoing.files !== undefined && entry.isFileChecked !== true)
         await this.checkFiles(entry, outgoing.files, signal);
       await (outgoing.upload === undefined ? this.send(entry, signal) : this.upload(entry, outgoing.upload, signal));

@@ -1,7 +1,7 @@
 // Opens and closes the windows of conversations.
 //
-// Besides those of views, each conversation has one shared window. `enter`, `jump`, `older`, `newer` and `leave` move
-// it, and `conversation.timeline()` reads it. While it is closed it keeps the newest messages, for the next window.
+// Besides those of views, each conversation has one shared window. A view borrows it with `followsJumps`,
+// and `conversation.timeline()` reads it. While it is closed it keeps the newest messages, for the next window.
 
 import { ignore } from "./context.js";
 import type { Conversation } from "./conversation.js";
@@ -19,7 +19,7 @@ export interface TimelineOptions {
   thread?: number | undefined;
   /** It opens at the message with this `seq`. */
   at?: number | undefined;
-  /** Without `at`, it opens where `client.jump` has gone. The first such view also moves with later jumps. */
+  /** Without `at`, the first such view gets the shared window, and a thread opens at a reply to which that has jumped. */
   followsJumps?: boolean;
 }
 
@@ -54,28 +54,6 @@ export class Windows {
     return window;
   }
 
-  async enter(id: string): Promise<void> {
-    const shared = this.sharedOf(this.parts.conversations.get(id));
-    this.show(shared);
-    await shared.toEnd();
-    await this.parts.receipts.fetchCursors(shared.conversation);
-  }
-
-  jump(id: string, seq: number): ReturnType<TimelineWindow["jump"]> {
-    const shared = this.sharedOf(this.parts.conversations.get(id));
-    if (this.show(shared)) this.parts.receipts.stale.add(shared.conversation.id);
-    return shared.jump(seq);
-  }
-
-  leave(id: string): void {
-    const { shared, earlierReplies } = this.parts.conversations.peek(id);
-    if (shared === undefined || this.lent.has(shared)) return;
-
-    for (const window of earlierReplies.values()) window.close();
-    earlierReplies.clear();
-    this.hide(shared);
-  }
-
   /** Adds a page of replies before those that the shared window has; false when there are no more. */
   async olderReplies(id: string, root: number): Promise<boolean> {
     const conversation = this.parts.conversations.peek(id);
@@ -105,10 +83,18 @@ export class Windows {
     conversation.shared ??= new TimelineWindow(this.parts, conversation, undefined, () => {
       this.lent.delete(this.sharedOf(conversation));
       // React takes a view away and brings it, or another, at once. That must find the window where it was.
-      queueMicrotask(() => this.leave(conversation.id));
+      queueMicrotask(() => this.closeShared(conversation));
     });
     conversation.windows.add(conversation.shared);
     return conversation.shared;
+  }
+
+  private closeShared({ shared, earlierReplies }: Conversation): void {
+    if (shared === undefined || this.lent.has(shared)) return;
+
+    for (const window of earlierReplies.values()) window.close();
+    earlierReplies.clear();
+    this.hide(shared);
   }
 
   private load(window: TimelineWindow, at: number | undefined): void {

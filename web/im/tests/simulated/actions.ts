@@ -6,6 +6,7 @@ import type { Message } from "../../src/state/log";
 import type { Content, Options } from "../../src/wire";
 import { bytesOf, type Output, Violation } from "./host";
 import { allowRefusal, draw, openWindows, type Screen, viewOf } from "./screen";
+import { mainWindow, showEnd } from "../windows";
 
 /** An action in Rust's notation, such as `Reply("g:team", 1)`, with a text that is in no other if it needs one. */
 export interface Act {
@@ -52,23 +53,28 @@ const SENDS: Actions = {
       .conversation(chat)
       .outgoing.filter(({ failure }) => failure !== undefined)
       .at(-1);
-    return failed && client.resend(chat, failed.cmid);
+    return failed && client.outbox.resend(failed.cmid);
   },
   Discard: ({ client, chat, promise }) => {
     const newest = client.conversation(chat).outgoing.at(-1);
     if (newest === undefined) return;
-    client.discard(chat, newest.cmid);
+    client.channel(chat).discardMessage(newest.cmid);
     promise({ kind: "discard", key: bytesOf(newest.cmid) });
   },
 };
 
 const CHANGES: Actions = {
-  Edit: (scene) => change(scene, isOwn, ({ seq }) => scene.client.edit(scene.chat, seq, textOf(scene.word))),
-  Recall: (scene) => change(scene, isOwn, ({ seq }) => scene.client.recall(scene.chat, seq)),
-  Hide: (scene) => change(scene, any, ({ seq }) => scene.client.hide(scene.chat, seq)),
+  Edit: (scene) =>
+    change(scene, isOwn, ({ seq }) => scene.client.channel(scene.chat).updateMessage(seq, { text: scene.word })),
+  Recall: (scene) => change(scene, isOwn, ({ seq }) => scene.client.channel(scene.chat).recallMessage(seq)),
+  Hide: (scene) =>
+    change(scene, any, ({ seq }) => scene.client.channel(scene.chat).deleteMessage(seq, { forMe: true })),
   React: (scene) =>
-    change(scene, any, ({ seq, ownReactions }) => scene.client.react(scene.chat, seq, "+", ownReactions.length > 0)),
-  Pin: (scene) => change(scene, any, ({ seq, pinned }) => scene.client.pin(scene.chat, seq, !pinned)),
+    change(scene, any, ({ seq, ownReactions }) =>
+      scene.client.changes.make(scene.chat, { kind: "react", seq, reaction: "+", on: ownReactions.length === 0 }),
+    ),
+  Pin: (scene) =>
+    change(scene, any, ({ seq, pinned }) => scene.client.changes.make(scene.chat, { kind: "pin", seq, on: !pinned })),
   Follow: (scene) => change(scene, isRoot, ({ seq }) => scene.client.threads.follow(scene.chat, seq, scene.on)),
   TakeBack: ({ client, promise }) => {
     const newest = client.changes
@@ -81,7 +87,7 @@ const CHANGES: Actions = {
   },
   // This client reads all of a conversation or nothing.
   Read: ({ client, chat, promise }) => {
-    client.read(chat);
+    client.receipts.read(chat);
     promise({ kind: "read", chat, seq: client.conversation(chat).head });
   },
   ReadThread: (scene) => withMessage(scene, isRoot, ({ seq }) => scene.client.threads.read(scene.chat, seq)),
@@ -101,22 +107,24 @@ const REQUESTS: Actions = {
   Invite: ({ client, chat, user }) =>
     groupOf(chat) && client.request("groupInvite", { group: groupOf(chat), users: [user] }),
   Block: ({ client, user }) => client.roster.block(user, !client.roster.blocked.has(user)),
-  Rename: ({ client, serverTime }) => client.rename(`Name ${serverTime}`),
+  Rename: ({ client, serverTime }) => client.updateUser({ name: `Name ${serverTime}` }),
 };
 
 const VIEWS: Actions = {
   Open: ({ client, screen, chat }) => {
     const view = viewOf(screen, chat);
-    if (view.isEntered) return client.older(chat);
+    if (view.isEntered) return mainWindow(client, chat).older();
     view.isEntered = true;
-    return client.enter(chat);
+    return showEnd(client, chat);
   },
   OpenAt: async ({ client, screen, chat, number }) => {
     const view = viewOf(screen, chat);
     view.isEntered = true;
     view.places.add(number);
     openWindows(client, chat, view);
-    await (client.conversation(chat).hasNewer ? client.newer(chat) : client.jump(chat, number));
+    await (client.conversation(chat).hasNewer
+      ? mainWindow(client, chat).newer()
+      : mainWindow(client, chat).jump(number));
   },
   OpenThread: (scene) => withMessage(scene, isRoot, ({ seq }) => openThread(scene, seq)),
   BeginThread: (scene) =>
@@ -132,7 +140,7 @@ const VIEWS: Actions = {
   Close: ({ client, screen, chat }) => {
     for (const window of viewOf(screen, chat).windows.values()) window.close();
     screen.delete(chat);
-    client.leave(chat);
+    client.conversation(chat).shared?.close();
     client.threads.unwatch(chat);
   },
 };
@@ -165,7 +173,7 @@ function textOf(text: string): Content {
 }
 
 async function send({ client, chat, word, promise }: Scene, options: Options, content = textOf(word)): Promise<void> {
-  const { cmid } = await client.queue(chat, content, options);
+  const { cmid } = await client.queueContent(chat, content, options);
   promise({ kind: "send", chat, word, key: bytesOf(cmid) });
 }
 

@@ -245,7 +245,7 @@ async function checkErased(client: Client, store: Store, truth: Truth): Promise<
     conversation.id.startsWith("g:") ? messages : [],
   );
   for (const word of wordsOf(inGroups.filter((message) => isConcealed(message, blocked)))) kept.delete(word);
-  check("a search", await client.search("word"), kept);
+  check("a search", await client.searchOffline("word"), kept);
 }
 
 function isConcealed({ gone, sender = "" }: WireMessage, blocked: string[]): boolean {

@@ -3,6 +3,7 @@
 import type { Client } from "../../src/client";
 import { RequestError } from "../../src/link";
 import type { TimelineWindow } from "../../src/state/window";
+import { mainWindow, showEnd } from "../windows";
 
 /** What is open of a conversation. */
 export interface View {
@@ -39,8 +40,9 @@ export async function draw(client: Client, id: string, view: View): Promise<void
   openWindows(client, id, view);
   if (!view.isEntered) return;
 
-  await client.enter(id);
-  while (view.isWhole && (await client.older(id)));
+  await showEnd(client, id);
+  await client.receipts.fetchCursors(client.conversation(id));
+  while (view.isWhole && (await mainWindow(client, id).older()));
   const roots = view.isWhole ? client.conversation(id).log?.messages.flatMap(({ thread }) => thread ?? []) : view.roots;
   for (const root of new Set(roots)) {
     while (await client.threads.older(id, root));

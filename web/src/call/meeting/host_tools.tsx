@@ -113,7 +113,7 @@ function personItems(call: CallContext, { identity, name, local, role, cameraOn,
   return items.filter((item) => item !== false);
 }
 
-/** A co-host may only while no host is in the call. The list is empty in a cluster that is being upgraded. */
+/** A co-host may only while no host is in the call. */
 function mayEnd(call: CallContext): boolean {
   const hasHost = call.meeting().hosts !== undefined;
   return call.isCoHost() ? !hasHost : call.isHost() && hasHost;

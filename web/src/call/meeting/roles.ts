@@ -1,7 +1,6 @@
 // The hosts and rules of a meeting. The server keeps them, so no client can pose as a host.
 
 import { type RemoteParticipant, type Room, RoomEvent } from "livekit-client";
-import { Refusal } from "../../core/api";
 import type { MeetingState } from "../host_role";
 
 /** The server sends this to all participants when a co-host, a rule or what breakout rooms show has changed. */
@@ -56,9 +55,8 @@ export class MeetingRoles {
       if (turn !== this.turn || JSON.stringify(state) === JSON.stringify(this.state)) return;
       this.state = state;
       for (const listener of this.listeners) listener();
-    } catch (error) {
-      const isOlderNode = error instanceof Refusal && error.status === 404;
-      if (!isOlderNode) this.readIn(ASK_AGAIN_MS);
+    } catch {
+      this.readIn(ASK_AGAIN_MS);
     }
   }
 

@@ -3,17 +3,14 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { askRoom } from "../../admission/hosts";
-import { problemOf, Refusal } from "../../core/api";
+import { problemOf } from "../../core/api";
 import { ProblemBox } from "../../core/preact";
 import type { Problem } from "../../core/problem";
 import type { Schemas } from "../../schemas";
-import { t as common } from "../../words/common";
 import { t } from "../../words/hosting";
 import type { CallContext } from "../features";
 
 const RULES = ["onlyHostsShare", "onlyHostsWrite", "onlyHostsDraw", "mutedOnEntry", "waitForHost"] as const;
-/** The code of a cluster that is being upgraded. */
-const FEATURE_NOT_YET = "5011";
 
 type Rule = (typeof RULES)[number];
 
@@ -43,9 +40,7 @@ export function RulesDialog({ call }: { call: CallContext }): JSX.Element {
       }
     } catch (error) {
       setRules(call.meeting());
-      const isTooEarly = error instanceof Refusal && error.code === FEATURE_NOT_YET;
-      const notYet = { title: t("rulesNotYet"), advice: common("tryAgainAdvice") };
-      setProblem(isTooEarly ? notYet : problemOf(error));
+      setProblem(problemOf(error));
     }
   };
 

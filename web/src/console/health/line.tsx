@@ -89,8 +89,7 @@ function Callout({ severity, text, children }: CalloutProps): JSX.Element {
   );
 }
 
-function ManualLink({ finding }: { finding: Finding }): JSX.Element | null {
-  if (!finding.manual) return null;
+function ManualLink({ finding }: { finding: Finding }): JSX.Element {
   return (
     <a href={`${PREFIX}${finding.manual}`} target="_blank" rel="noopener">
       {t("findingManual")}

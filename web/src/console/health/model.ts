@@ -13,8 +13,8 @@ export interface Finding {
   severity: Severity;
   text: string;
   action: string;
-  /** The path of the manual's section. Nodes up to 0.4.0 leave it out. */
-  manual?: string;
+  /** The path of the manual's section. */
+  manual: string;
   node?: number;
   nodes?: number[];
   peer?: number;
@@ -37,8 +37,8 @@ export interface Health {
   rooms: number;
   participants: number;
   viewers: number;
-  /** Null if none is recorded; older nodes leave it out. */
-  lastBackup?: { ageSeconds: number } | null;
+  /** Null if none is recorded. */
+  lastBackup: { ageSeconds: number } | null;
 }
 
 /** What a finding says and what to do. Notices, and kinds that this page does not know, stay English. */

@@ -35,7 +35,7 @@ export function useTitles(api: Api, kind: Kind, ids: (string | undefined)[]): Ti
   const load = async (): Promise<void> => {
     for (const [id, title] of await readTitles(api, kind, wanted)) known.set(id, title);
   };
-  // An older node has no titles, and a token may lack the right. The ids then stand for themselves.
+  // A token may lack the right. The ids then stand for themselves.
   usePolled(load, wanted, () => {}, EVERY_MS);
 
   return (id) => known.get(id) ?? id;

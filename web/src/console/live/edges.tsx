@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
-import { type Api, Refusal } from "../../core/api";
+import type { Api } from "../../core/api";
 import type { Schemas } from "../../schemas";
 import { t as advice } from "../../words/console-advice";
 import { t } from "../../words/console-tabs";
@@ -16,7 +16,7 @@ type EdgeList = Schemas["EdgeList"];
 
 /** The table of edges. It appears with the first one, and stays, so that the loss of all is seen. */
 export function Edges({ api, showProblem }: { api: Api; showProblem: ShowProblem }): JSX.Element | null {
-  const [list] = usePolled(() => loadEdges(api), [], showProblem);
+  const [list] = usePolled(() => api.get<EdgeList>("/v1/edges"), [], showProblem);
   const hasSeenEdges = useRef(false);
   hasSeenEdges.current ||= Boolean(list?.edges.length);
   if (list === undefined || !hasSeenEdges.current) return null;
@@ -48,16 +48,6 @@ export function Edges({ api, showProblem }: { api: Api; showProblem: ShowProblem
       />
     </Detail>
   );
-}
-
-async function loadEdges(api: Api): Promise<EdgeList | undefined> {
-  try {
-    return await api.get<EdgeList>("/v1/edges");
-  } catch (error) {
-    // During an upgrade, the console may have failed over to a node from before edges.
-    if (error instanceof Refusal && error.status === 404) return undefined;
-    throw error;
-  }
 }
 
 function indentedName({ name, depth }: EdgeRow): JSX.Element {

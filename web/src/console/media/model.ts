@@ -99,8 +99,7 @@ export interface Track {
 
 export type TrackKind = "subtitles" | "chapters" | "audio";
 
-/** A node of an earlier release lists no audio. */
-export type TrackList = Partial<Record<TrackKind, Track[]>>;
+export type TrackList = Record<TrackKind, Track[]>;
 
 export interface TranscriptResult {
   asset: Asset;

@@ -119,8 +119,7 @@ async function loadPage(api: Api, filter: Filter, start: string): Promise<Page> 
   let next: string | undefined = start;
   while (next !== undefined && entries.length < PAGE_ENTRIES) {
     const query = new URLSearchParams({ ...filter, before: next, limit: String(PAGE_ENTRIES - entries.length) });
-    // The released name of the route, which the older nodes of a cluster that is being upgraded know too.
-    const part: Partial<Page> = await api.get<Partial<Page>>(`/v1/trail?${query}`);
+    const part: Partial<Page> = await api.get<Partial<Page>>(`/v1/audit-log?${query}`);
     entries.push(...(part.entries ?? []));
     next = part.next;
   }

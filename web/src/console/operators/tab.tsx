@@ -27,10 +27,10 @@ interface Issued {
   password: string;
 }
 
-/** What stays of a removed operator. An older node names nothing. */
+/** What stays of a removed operator. */
 interface Removal {
-  keys?: string[];
-  laterAdmins?: string[];
+  keys: string[];
+  laterAdmins: string[];
 }
 
 /** The list of operators, and a form that adds one. */
@@ -54,7 +54,7 @@ export function OperatorsTab({ api, showProblem }: TabProps): JSX.Element {
     await reload();
   };
   const remove = async (name: string): Promise<void> => {
-    const { keys = [], laterAdmins = [] } = await api.ask<Removal>("DELETE", `${PATH}/${encodeURIComponent(name)}`);
+    const { keys, laterAdmins } = await api.ask<Removal>("DELETE", `${PATH}/${encodeURIComponent(name)}`);
     setStaying([...keys, ...laterAdmins].join(", "));
     await reload();
   };

@@ -18,7 +18,7 @@ export function userInput(): HTMLInputElement {
 export function problemOf(error: unknown): Problem {
   if (!(error instanceof ApiError) || error.status === 0) return { title: failureText(error), advice: "" };
   // The server's advice is in English.
-  const action = language() === "en" && !hasOwnWords(error.code) ? error.action : "";
+  const action = language() === "en" && !hasOwnWords(error.code) ? error.remedy : "";
   const advice = error.retryAfterMs === undefined ? action : t("tryAgainIn", { time: duration(error.retryAfterMs) });
   // The number is for the operator, who can do nothing about a wrong password.
   const isServerFault = error.status >= 500 && error.code !== undefined;

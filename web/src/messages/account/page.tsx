@@ -116,7 +116,10 @@ function OwnProfile({ client }: { client: Client }): JSX.Element {
   const isManaged = useIsManaged(client);
 
   const save = submit(async ({ name = "", text = "" }) => {
-    if (!isManaged && name.trim() !== present) await client.rename(name.trim());
+    if (!isManaged && name.trim() !== present) {
+      await client.request("profileSet", { name: name.trim() });
+      client.profiles.saw({ ...client.profiles.of(client.user), user: client.user, name: name.trim() });
+    }
     await choosePresence(client, { status: presence.status, text: text.trim() });
     return t("saved");
   });

@@ -61,7 +61,7 @@ export function providerProblem(error: unknown): Problem {
   const problem = problemOf(error);
   if (!(error instanceof ApiError)) return problem;
 
-  const advice = t("tellAdmin", { detail: error.title });
+  const advice = t("tellAdmin", { detail: error.message });
   switch (error.code) {
     case SIGN_IN_REFUSED:
       return { ...problem, title: t("notStarted"), advice: "" };

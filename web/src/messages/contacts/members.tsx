@@ -1,6 +1,6 @@
 // A group's members, searched and in pages, and what its administrators can do about them.
 
-import type { Client, Group } from "@stoa/im";
+import { type Client, type Group, privateConversation } from "@stoa/im";
 import { Channel } from "@stoa/im/api/channel";
 import type { ChannelMember, MembersResult } from "@stoa/im/api/types";
 import type { JSX } from "preact";
@@ -142,7 +142,7 @@ function MemberRow(rowProps: ListProps & { member: ChannelMember; showsId: boole
           text={isBelow ? t("manage") : messages("more")}
           label={isBelow ? t("manageMember", { name }) : `${name}: ${messages("more")}`}
         >
-          <Button text={messages("message")} press={() => open(client.privateWith(user).id)} />
+          <Button text={messages("message")} press={() => open(privateConversation(client.user, user))} />
           <Button
             text={t(isBlocked ? "unblock" : "block")}
             press={() => work.run(() => client.roster.block(user, !isBlocked))}

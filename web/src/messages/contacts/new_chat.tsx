@@ -1,6 +1,6 @@
 // The dialog New: a chat with somebody who is found by name, a group in one step, or the ways to communities.
 
-import { type Client, RequestError } from "@stoa/im";
+import { type Client, type Group, privateConversation } from "@stoa/im";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { limitBytes } from "../../core/length";
@@ -13,7 +13,6 @@ import { PeopleSearch } from "./search";
 
 /** As many first members as the server takes. */
 const MEMBERS_MAX = 100;
-const FEATURE_NOT_YET = 5011;
 
 interface Props {
   client: Client;
@@ -32,14 +31,14 @@ export function openNewChat(client: Client, open: (id: string) => void): void {
       next({ client, open });
     };
     const row = (user: string, groups: string): JSX.Element => (
-      <button type="button" onClick={() => finish(client.privateWith(user).id)}>
+      <button type="button" onClick={() => finish(privateConversation(client.user, user))}>
         <Avatar client={client} user={user} />
         <Person client={client} user={user} line={groups} />
       </button>
     );
     return (
       <>
-        <PeopleSearch client={client} row={row} choose={(user) => finish(client.privateWith(user).id)} />
+        <PeopleSearch client={client} row={row} choose={(user) => finish(privateConversation(client.user, user))} />
         <div class="deeds">
           <Button text={t("newGroup")} press={() => goOn(openNewGroup)} />
           <Button text={communities("newCommunity")} press={() => goOn(openNewCommunity)} />
@@ -60,14 +59,17 @@ function openNewGroup({ client, open }: Props): void {
   });
 }
 
-/** Makes a group that only its owner and admins edit. A cluster that is being upgraded lacks that rule. */
-async function createGroup(client: Client, name: string, members: string[], kind: string | undefined): Promise<string> {
-  try {
-    return await client.createGroup(name, members, kind, { membersEdit: false });
-  } catch (error) {
-    if (!(error instanceof RequestError) || error.code !== FEATURE_NOT_YET) throw error;
-    return client.createGroup(name, members, kind);
-  }
+/** Makes a group that only its owner and admins edit, and returns its conversation. */
+async function createGroup(
+  client: Client,
+  name: string,
+  members: string[],
+  kind: Group["kind"] = "GROUP_KIND_PRIVATE",
+): Promise<string> {
+  const { conversation } = await client.request("groupCreate", { kind, name, members, rules: { membersEdit: false } });
+  // It exists all the same, and the next sync brings it.
+  await client.refresh(conversation).catch(() => {});
+  return conversation;
 }
 
 function NewGroup({ client, open }: Props): JSX.Element {
@@ -85,7 +87,7 @@ function NewGroup({ client, open }: Props): JSX.Element {
   );
   const create = submit(async ({ name = "", kind }) => {
     if (members.length > MEMBERS_MAX) return t("tooManyMembers", { count: MEMBERS_MAX });
-    return open(await createGroup(client, name.trim(), members, kind));
+    return open(await createGroup(client, name.trim(), members, kind as Group["kind"]));
   });
 
   return (

@@ -1,6 +1,6 @@
 // The tab People: friend requests, friends and blocks, and a way into a group by its id.
 
-import type { Client } from "@stoa/im";
+import { type Client, privateConversation } from "@stoa/im";
 import { Channel } from "@stoa/im/api/channel";
 import { type ComponentChildren, type JSX, render } from "preact";
 import { limitBytes } from "../../core/length";
@@ -68,7 +68,7 @@ function People({ client, open }: Props): JSX.Element {
       <ul class="people-rows" aria-label={t("friends")}>
         {friends.map((user) => (
           <Row key={user} client={client} user={user} line={statusLine(roster.status(user), roster.statusText(user))}>
-            <Button text={t("chat")} press={() => open(client.privateWith(user).id)} />
+            <Button text={t("chat")} press={() => open(privateConversation(client.user, user))} />
             <Fold text="⋯" label={t("moreAbout", { name: client.name(user) })}>
               <SureButton
                 text={t("remove")}

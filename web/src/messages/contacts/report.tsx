@@ -1,6 +1,6 @@
 // The dialog that reports a message or a user to the moderators.
 
-import type { Client, Message, ReportReason } from "@stoa/im";
+import type { Client, Message } from "@stoa/im";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
 import { limitBytes } from "../../core/length";
@@ -24,8 +24,9 @@ function Report(props: Props & { close: () => void }): JSX.Element {
   const { note, submit } = useWork();
 
   const send = submit(async ({ reason, comment = "", block }) => {
-    if ("user" in props) await client.reportUser(accused, reason as ReportReason, comment.trim());
-    else await client.report(props.conversation, props.message.seq, reason as ReportReason, comment.trim());
+    const subject =
+      "user" in props ? { user: accused } : { conversation: props.conversation, seq: String(props.message.seq) };
+    await client.rest.ask("POST", "/reports", { ...subject, reason, comment: comment.trim() });
     if (block !== undefined) await client.roster.block(accused, true);
     setSent(true);
     return t("reported");

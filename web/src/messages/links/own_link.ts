@@ -41,7 +41,7 @@ export function ownLink(url: URL, base: string): OwnLink | undefined {
   if (folder === "watch") {
     if (url.searchParams.has("ticket")) return { kind: "stream" };
     const signature = new URLSearchParams([...url.searchParams].filter(([key]) => key.startsWith("tx")));
-    return { kind: "stream", lookup: { path: `/v1/streams/${name}/card?${signature}` } };
+    return { kind: "stream", lookup: { path: `/v1/streams/${name}/details?${signature}` } };
   }
 
   const short = SHORT_LINKS[folder];

@@ -92,7 +92,8 @@ function actionItems(
   };
   const report = async (reported: Message): Promise<void> =>
     (await withWords(import("../contacts/report"))).openReport({ client, conversation: id, message: reported });
-  const pin = (): Promise<void> => client.pin(id, message.seq, !message.pinned).then(menu.pinned);
+  const pin = (): Promise<void> =>
+    client.changes.make(id, { kind: "pin", seq: message.seq, on: !message.pinned }).then(menu.pinned);
   // A recalled message would look as if its sender had taken it back.
   const withdraw = (seq: number): Promise<unknown> =>
     isOwn ? deleteOwn(client, id, seq) : client.ask({ withdraw: { conversation: id, seq, how: "GONE_HOW_DELETED" } });
@@ -100,7 +101,7 @@ function actionItems(
     if (confirm(t("reallyDeleteForEveryone"))) carry(Promise.all(seqs.map(withdraw)));
   };
 
-  const hide = (): void => carry(Promise.all(seqs.map((seq) => client.hide(id, seq))));
+  const hide = (): void => carry(Promise.all(seqs.map((seq) => client.changes.make(id, { kind: "hide", seq }))));
 
   const usual = itemsOf([
     [messages("reply"), "back", mayWrite, menu.reply],

@@ -175,7 +175,7 @@ export class Compose {
     const [text, options] = await this.addressed(typed, this.placing());
     const scheduled = () => {
       drafts.change((now) => (now.trim() === typed ? "" : now));
-      client.typing(conversation.id, false);
+      client.typing.typing(conversation.id, false);
       if (replying !== undefined && replying === this.replying) this.plain();
       this.focus();
     };
@@ -209,7 +209,7 @@ export class Compose {
     const send = (content: Content) => {
       show(this.attach, false);
       this.actions.sending();
-      void this.client.queue(this.conversation.id, content, this.placing());
+      void this.client.queueContent(this.conversation.id, content, this.placing());
       this.plain();
     };
     this.attach.append(attachForm({ choose: (files) => this.addFiles(files), send, fail: this.actions.fail }));
@@ -252,7 +252,7 @@ export class Compose {
     // The field is empty by now, unless the conversation was left meanwhile.
     this.drafts.change((now) => (this.isClosed && now.trim() === typed ? "" : now));
     if (!this.isClosed) this.actions.sending();
-    if (files.length === 0) void client.queue(id, { text: { text } }, options);
+    if (files.length === 0) void client.queueContent(id, { text: { text } }, options);
     else void client.queueFiles(id, text, files.map((blob) => ({ blob, name: blob.name })), options);
   }
 
@@ -267,7 +267,7 @@ export class Compose {
       await (await loadLater()).saveEdit(this.client, this.conversation.id, edit, text);
     } catch (error) {
       // When the client has ended, the edit waits for its next start, or was erased by a logout.
-      if ((error as RequestError).errorName !== "Ended") this.drafts.giveBack(text);
+      if ((error as RequestError).name !== "Ended") this.drafts.giveBack(text);
       throw error;
     }
   }
@@ -347,7 +347,7 @@ export class Compose {
   private onInput(): void {
     this.grow();
     const { value } = this.input;
-    this.client.typing(this.conversation.id, value !== "");
+    this.client.typing.typing(this.conversation.id, value !== "");
     if (this.editing === undefined) this.drafts.text = value.trim() === "" ? "" : value;
     else this.drafts.edit = { ...this.editing, text: value };
     const { group } = this.conversation;

@@ -22,5 +22,10 @@ export function editOf(client: Client, id: string, { seq, content, options }: Me
 /** Changes a message to what was `typed`. */
 export async function saveEdit(client: Client, id: string, edit: Edit, typed: string): Promise<void> {
   const { text, members } = await resolveNames(client, id, typed, edit);
-  await client.edit(id, edit.seq, { text: { text } }, changedMentions(edit, text, members));
+  await client.changes.make(id, {
+    kind: "edit",
+    seq: edit.seq,
+    content: { text: { text } },
+    options: changedMentions(edit, text, members),
+  });
 }

@@ -1,6 +1,6 @@
 // Message forwarding.
 
-import type { Client, Content, Message } from "@stoa/im";
+import { type Client, type Content, type Message, privateConversation } from "@stoa/im";
 import { h, setText, show } from "../../core/dom";
 import { isWithin, scope } from "../communities";
 import { fullTitle, lineText } from "../format";
@@ -29,7 +29,7 @@ export class ForwardView {
   open(message: Message, caption?: Message): void {
     setText(this.what, t("forwardWhat", { text: lineText(message, (user) => this.client.name(user)).slice(0, 60) }));
     const { client } = this;
-    const friends = [...client.roster.friends.keys()].map((user) => client.privateWith(user));
+    const friends = [...client.roster.friends.keys()].map((user) => client.conversation(privateConversation(client.user, user)));
     const ids = new Set([...client.list(), ...friends].filter((one) => isWithin(one, scope.community)).map(({ id }) => id));
     this.list.replaceChildren(...[...ids].slice(0, CHOICES_MAX).map((id) => this.row(id, message, caption)));
     show(this.element, true);
@@ -45,7 +45,7 @@ export class ForwardView {
       show(this.element, false);
       const content = copyOf(client, message);
       if (content === undefined) return;
-      void client.send(id, withCaption(content, caption && copyOf(client, caption)?.text?.text));
+      void client.queueContent(id, withCaption(content, caption && copyOf(client, caption)?.text?.text));
       this.sent(id);
     };
     return h("li", {}, h("button", { class: "talk", attrs: { type: "button", "aria-label": name }, on: { click } }, avatar(name, undefined, peer ?? name), h("span", { class: "talk-name", text: name, attrs: { dir: "auto" } })));

@@ -46,7 +46,7 @@ class UploadRow {
     const cancel = iconButton("close", t("cancelFile", { name }), () => this.cancel());
     const words = text ? h("span", { class: "words", text, attrs: { dir: "auto" } }) : undefined;
     const bubble = h("div", { class: "bubble" }, h("div", { class: "card" }, icon(shape), about, cancel), words);
-    const retry = textButton(t("tryAgain"), "quiet", () => void client.resend(id, cmid));
+    const retry = textButton(t("tryAgain"), "quiet", () => client.outbox.resend(cmid));
     this.choices = h("div", { class: "choices" }, this.failure, retry);
     this.element = h("li", { class: "said own upload" }, bubble, this.choices);
   }
@@ -83,7 +83,7 @@ class UploadRow {
     const { client, id } = this;
     const { cmid, content, options } = this.outgoing;
     const text = content.text?.text;
-    client.discard(id, cmid);
+    client.outbox.discard(cmid);
     if (text) new Drafts(client, id, Number(options.thread) || undefined).giveBack(typedText(client, id, text, options));
   }
 }

@@ -25,8 +25,7 @@ const MUTED_MS = 10 * 60_000;
 const BANNED_MS = 24 * 60 * 60_000;
 /** Most names of hosts that viewers' names are compared with. */
 const HOST_NAMES_MAX = 8;
-/** The released name of `mutes-and-bans`, which the older nodes of a cluster that is being upgraded know too. */
-const MUTES_AND_BANS_ROUTE = "restraints";
+const MUTES_AND_BANS_ROUTE = "mutes-and-bans";
 
 /** What the page hears of its chat. */
 export interface ChatEvents {
@@ -176,14 +175,7 @@ export class Chat {
 
   /** The name goes along, since the line may have left the server's memory of a busy chat. */
   private async restrict({ identity, guest, name }: Line, terms: { out?: boolean; forMs: number }): Promise<void> {
-    const restriction = { who: identity, guest, ...terms };
-    try {
-      await this.moderate("PUT", MUTES_AND_BANS_ROUTE, { ...restriction, name });
-    } catch (error) {
-      // The older nodes of a cluster that is being upgraded refuse a name.
-      if (!(error instanceof Refusal && error.status === 400)) throw error;
-      await this.moderate("PUT", MUTES_AND_BANS_ROUTE, restriction);
-    }
+    await this.moderate("PUT", MUTES_AND_BANS_ROUTE, { who: identity, guest, name, ...terms });
   }
 
   private async moderate<T>(method: string, what: string, body?: object): Promise<T | undefined> {

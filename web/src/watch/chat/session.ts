@@ -208,5 +208,5 @@ async function unlessRefused<T>(answer: Promise<T>): Promise<T | undefined> {
 
 /** Whether the server refused with the error of this name. */
 export function isNamed(error: unknown, name: string): boolean {
-  return error instanceof RequestError && error.errorName === name;
+  return error instanceof RequestError && error.name === name;
 }

@@ -6,12 +6,10 @@ import { Api, problemOf } from "../../core/api";
 import { checkBytes } from "../../core/length";
 import { ProblemBox } from "../../core/preact";
 import type { Problem } from "../../core/problem";
-import { t as common } from "../../words/common";
 import { t } from "../../words/watch-dialogs";
 import { type StreamDetails, detailsPath } from "../details";
 import type { Place } from "../place";
 import { posterPath, posterUrl } from "../poster";
-import { awaitsUpgrade } from "../upgrade";
 import { Dialog, Field, Switch } from "./dialog";
 import { type PosterChoice, PosterField } from "./poster_field";
 
@@ -39,7 +37,7 @@ export function Edit({ place, details, token, saved, close }: Props): JSX.Elemen
 
   const save = async (form: HTMLFormElement): Promise<void> => {
     const startsAt = start === "" ? 0 : new Date(start).getTime();
-    // The older nodes of a cluster that is being upgraded refuse this field.
+    // An absent field stays as it is.
     const gifts = giftUrl === details.giftUrl ? {} : { giftUrl };
     const api = new Api(token);
     setSaving(true);
@@ -49,8 +47,7 @@ export function Edit({ place, details, token, saved, close }: Props): JSX.Elemen
       else if (poster === "none" && details.poster !== "") await api.ask("DELETE", posterPath(place));
       form.closest("dialog")?.close();
     } catch (error) {
-      const notYet = { title: t("notYetAvailable"), advice: common("tryAgainAdvice") };
-      setProblem(awaitsUpgrade(error) ? notYet : problemOf(error));
+      setProblem(problemOf(error));
     }
     setSaving(false);
     saved();

@@ -7,12 +7,10 @@ import { ProblemBox } from "../../core/preact";
 import type { Problem } from "../../core/problem";
 import { locale } from "../../core/words";
 import type { Schemas } from "../../schemas";
-import { t as common } from "../../words/common";
 import { t } from "../../words/watch-chat";
 import type { Chat } from "../chat/chat";
 import { plainName } from "../chat/lines";
 import { pauseText } from "../chat/slow_mode";
-import { awaitsUpgrade } from "../upgrade";
 import { Dialog, Field } from "./dialog";
 
 /** The pauses that are offered, in seconds. */
@@ -34,8 +32,7 @@ export function Moderation({ chat, close }: { chat: Chat; close: () => void }): 
       setProblem(undefined);
       setOutcome(done);
     } catch (error) {
-      const notYet = { title: t("notYetAvailable"), advice: common("tryAgainAdvice") };
-      setProblem(awaitsUpgrade(error) ? notYet : problemOf(error));
+      setProblem(problemOf(error));
     }
   };
   useEffect(() => void showAfter(Promise.resolve()), []);

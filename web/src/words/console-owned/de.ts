@@ -19,8 +19,6 @@ export const words: Translation<typeof en> = {
   mayOwn: "Dieses Konto darf Räume besitzen und darin aufnehmen und streamen.",
   mayNotOwn: "Dieses Konto darf keine Räume besitzen.",
   markIgnored: "Die Schaltfläche wirkt nicht, solange meetings.owners „{value}“ ist.",
-  notMarkedYet:
-    "Das Konto wurde erstellt. Meetings lassen sich erlauben, sobald das Upgrade des Clusters abgeschlossen ist.",
   disableWarning:
     "{user} wird abgemeldet. Die Links zu Räumen, Streams und Aufnahmen des Kontos ruhen, bis Sie es wieder entsperren.",
   eraseWarning:

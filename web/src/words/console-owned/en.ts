@@ -16,7 +16,6 @@ export const en = {
   mayOwn: "This account may own rooms, and record and stream in them.",
   mayNotOwn: "This account may not own rooms.",
   markIgnored: "The button has no effect while meetings.owners is “{value}”.",
-  notMarkedYet: "The account was created. It can be allowed meetings once the cluster’s upgrade is complete.",
   disableWarning:
     "{user} will be signed out. The links to their rooms, streams and recordings stop working until you enable the account again.",
   eraseWarning:

@@ -19,7 +19,6 @@ export const words: Translation<typeof en> = {
   mayOwn: "Esta cuenta puede tener salas, y grabar y emitir en ellas.",
   mayNotOwn: "Esta cuenta no puede tener salas.",
   markIgnored: "El botón no tiene efecto mientras meetings.owners sea «{value}».",
-  notMarkedYet: "La cuenta se ha creado. Se le podrán permitir reuniones cuando termine la actualización del clúster.",
   disableWarning:
     "Se cierra la sesión de {user}. Los enlaces a sus salas, emisiones y grabaciones dejan de funcionar hasta que vuelvas a activar la cuenta.",
   eraseWarning:

@@ -19,7 +19,6 @@ export const words: Translation<typeof en> = {
   mayOwn: "此账号可以拥有房间，并在其中录制和直播。",
   mayNotOwn: "此账号不能拥有房间。",
   markIgnored: "当 meetings.owners 为“{value}”时，此按钮不起作用。",
-  notMarkedYet: "账号已创建。集群升级完成后才能允许其发起会议。",
   disableWarning: "{user} 将被退出登录。在重新启用该账号之前，其房间、直播和录像的链接均无法使用。",
   eraseWarning: "{user} 将被永久清除，包括其消息、文件、通话记录、房间、直播和录像。其群组将转给其他成员。",
   itsRooms: "房间：{titles}",

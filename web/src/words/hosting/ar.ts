@@ -6,7 +6,6 @@ import type { en } from "./en";
 export const words: Translation<typeof en> = {
   rules: "قواعد الضيوف",
   rulesNote: "تسري فورًا، وفي الغرف الفرعية أيضًا، وتبقى للاجتماع التالي في هذه الغرفة.",
-  rulesNotYet: "تتوفر القواعد بعد اكتمال ترقية هذا الخادم.",
   onlyHostsShare: "المضيفون فقط يشاركون الشاشة",
   onlyHostsWrite: "المضيفون فقط يكتبون في الدردشة",
   onlyHostsDraw: "يرسم المضيفون ومن يختارونهم فقط",

@@ -6,7 +6,6 @@ import type { en } from "./en";
 export const words: Translation<typeof en> = {
   rules: "Regeln für Gäste",
   rulesNote: "Sie gelten sofort, auch in Gruppenräumen, und bleiben für das nächste Meeting in diesem Raum.",
-  rulesNotYet: "Regeln gibt es, sobald das Upgrade dieses Servers abgeschlossen ist.",
   onlyHostsShare: "Nur Hosts teilen ihren Bildschirm",
   onlyHostsWrite: "Nur Hosts schreiben im Chat",
   onlyHostsDraw: "Nur Hosts und von ihnen Gewählte zeichnen",

@@ -3,7 +3,6 @@
 export const en = {
   rules: "Rules for guests",
   rulesNote: "They apply at once, also in breakout rooms, and stay for the next meeting in this room.",
-  rulesNotYet: "Rules are available once this server's upgrade is complete.",
   onlyHostsShare: "Only hosts share their screen",
   onlyHostsWrite: "Only hosts write in the chat",
   onlyHostsDraw: "Only hosts, and those they choose, draw",

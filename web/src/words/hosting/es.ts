@@ -7,7 +7,6 @@ export const words: Translation<typeof en> = {
   rules: "Reglas para invitados",
   rulesNote:
     "Se aplican al instante, también en las salas para grupos, y se mantienen para la próxima reunión en esta sala.",
-  rulesNotYet: "Las reglas estarán disponibles cuando termine la actualización de este servidor.",
   onlyHostsShare: "Solo los anfitriones comparten pantalla",
   onlyHostsWrite: "Solo los anfitriones escriben en el chat",
   onlyHostsDraw: "Solo dibujan los anfitriones y quienes ellos elijan",

@@ -6,7 +6,6 @@ import type { en } from "./en";
 export const words: Translation<typeof en> = {
   rules: "访客规则",
   rulesNote: "规则立即生效，也适用于分组讨论室，并保留到此房间的下一次会议。",
-  rulesNotYet: "服务器升级完成后才能使用规则。",
   onlyHostsShare: "仅主持人可共享屏幕",
   onlyHostsWrite: "仅主持人可在聊天中发言",
   onlyHostsDraw: "仅主持人及其指定的人可绘图",

@@ -27,7 +27,6 @@ export const words: Translation<typeof en> = {
     "Ihr Konto darf keine Meetings starten. Der Betreiber dieses Dienstes kann das erlauben. An Meetings anderer können Sie trotzdem teilnehmen.",
   tooMany:
     "Eine Grenze ist erreicht. Löschen Sie einen Raum, den Sie nicht mehr brauchen, oder fragen Sie den Betreiber.",
-  notYet: "Das funktioniert, sobald das Upgrade des Servers abgeschlossen ist.",
   failed: "Das hat nicht geklappt.",
   signedOutInLobby: "Laden Sie die Seite neu, um sich anzumelden oder als Gast beizutreten.",
 };

@@ -21,7 +21,6 @@ export const en = {
   mayNotOwn:
     "Your account may not start meetings. The operator of this service can allow that. You can still join the meetings of others.",
   tooMany: "A limit is reached. Delete a room that you no longer need, or ask the operator.",
-  notYet: "This works once the server’s upgrade is complete.",
   failed: "That did not work.",
   signedOutInLobby: "Load the page again, to sign in or to join as a guest.",
 } as const;

@@ -25,7 +25,6 @@ export const words: Translation<typeof en> = {
   mayNotOwn:
     "Tu cuenta no puede iniciar reuniones. El operador de este servicio puede permitirlo. Aun así puedes unirte a las reuniones de otros.",
   tooMany: "Se ha alcanzado un límite. Elimina una sala que ya no necesites o consulta al operador.",
-  notYet: "Esto funcionará cuando termine la actualización del servidor.",
   failed: "No ha funcionado.",
   signedOutInLobby: "Vuelve a cargar la página para iniciar sesión o entrar como invitado.",
 };

@@ -23,7 +23,6 @@ export const words: Translation<typeof en> = {
   stillRuns: "请先停止录制和直播。",
   mayNotOwn: "你的账号无权发起会议，本服务的运营者可以为你开通。你仍可加入他人的会议。",
   tooMany: "已达到上限。请删除不再需要的房间，或联系运营者。",
-  notYet: "服务器升级完成后即可使用此功能。",
   failed: "操作未成功。",
   signedOutInLobby: "请重新加载页面，然后登录或以访客身份加入。",
 };

@@ -64,7 +64,6 @@ export const words: Translation<typeof en> = {
   bannedUntil: "محظور حتى {time}",
   lift: "رفع",
   ban: "حظر لمدة يوم",
-  notYetAvailable: "يصبح هذا ممكنًا بعد اكتمال ترقية الخادم.",
   gifts: "الهدايا",
   giftCount: "الهدايا: {count}",
   giftRanking: "الأكثر إهداءً",

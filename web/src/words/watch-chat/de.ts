@@ -64,7 +64,6 @@ export const words: Translation<typeof en> = {
   bannedUntil: "Gesperrt bis {time}",
   lift: "Aufheben",
   ban: "Einen Tag sperren",
-  notYetAvailable: "Das geht, sobald die Aktualisierung des Servers abgeschlossen ist.",
   gifts: "Geschenke",
   giftCount: "Geschenke: {count}",
   giftRanking: "Wer am meisten geschenkt hat",

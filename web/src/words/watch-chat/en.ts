@@ -61,7 +61,6 @@ export const en = {
   bannedUntil: "Banned until {time}",
   lift: "Lift",
   ban: "Ban for a day",
-  notYetAvailable: "This is possible once the server’s upgrade is complete.",
   gifts: "Gifts",
   giftCount: "Gifts: {count}",
   giftRanking: "Who has given most",

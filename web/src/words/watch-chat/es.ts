@@ -64,7 +64,6 @@ export const words: Translation<typeof en> = {
   bannedUntil: "Expulsado hasta el {time}",
   lift: "Levantar",
   ban: "Expulsar un día",
-  notYetAvailable: "Esto será posible cuando termine la actualización del servidor.",
   gifts: "Regalos",
   giftCount: "Regalos: {count}",
   giftRanking: "Quién ha regalado más",

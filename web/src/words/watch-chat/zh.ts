@@ -64,7 +64,6 @@ export const words: Translation<typeof en> = {
   bannedUntil: "封禁至 {time}",
   lift: "解除",
   ban: "封禁一天",
-  notYetAvailable: "服务器升级完成后才能使用此功能。",
   gifts: "礼物",
   giftCount: "礼物：{count}",
   giftRanking: "送礼排行",

@@ -50,5 +50,4 @@ export const words: Translation<typeof en> = {
   noPicture: "تعذّرت قراءة {name} كصورة.",
   giftUrl: "صفحة الهدايا",
   giftUrlNote: "عنوان https يشتري منه المشاهدون الهدايا. عند وجوده مع الدردشة يظهر لهم زر إهداء.",
-  notYetAvailable: "تصبح الملصقات والهدايا ممكنة بعد اكتمال ترقية الخادم.",
 };

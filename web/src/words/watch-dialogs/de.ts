@@ -52,5 +52,4 @@ export const words: Translation<typeof en> = {
   giftUrl: "Seite für Geschenke",
   giftUrlNote:
     "Eine https-Adresse, unter der Zuschauer Geschenke kaufen. Mit ihr und einem Chat erhalten sie die Schaltfläche Schenken.",
-  notYetAvailable: "Poster und Geschenke gehen, sobald die Aktualisierung des Servers abgeschlossen ist.",
 };

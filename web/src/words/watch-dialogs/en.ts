@@ -47,5 +47,4 @@ export const en = {
   noPicture: "{name} cannot be read as a picture.",
   giftUrl: "Page for gifts",
   giftUrlNote: "An https address where viewers buy gifts. With it and a chat, they get the button Gift.",
-  notYetAvailable: "Posters and gifts are possible once the server’s upgrade is complete.",
 } as const;

@@ -51,5 +51,4 @@ export const words: Translation<typeof en> = {
   noPicture: "{name} no se puede leer como imagen.",
   giftUrl: "Página de regalos",
   giftUrlNote: "Una dirección https donde los espectadores compran regalos. Con ella y un chat, ven el botón Regalar.",
-  notYetAvailable: "Los carteles y los regalos serán posibles cuando termine la actualización del servidor.",
 };

@@ -50,5 +50,4 @@ export const words: Translation<typeof en> = {
   noPicture: "无法将 {name} 读取为图片。",
   giftUrl: "礼物页面",
   giftUrlNote: "观众购买礼物的 https 地址。填写后并开启聊天，观众会看到“送礼物”按钮。",
-  notYetAvailable: "服务器升级完成后才能使用封面和礼物。",
 };
