@@ -220,9 +220,10 @@ impl ChatCore {
         *until = self.timer.after(duration).max(*until);
     }
 
-    /// Whether a request with this `as_of` may name messages by their numbers now.
+    /// Whether a request with this `as_of` may name messages by their numbers now. The server
+    /// checks any `as_of` but 0.
     pub(crate) const fn may_name_messages(&self, as_of: u64) -> bool {
-        self.link.checks_as_of(as_of) || self.sync.has_confirmed_seqs()
+        as_of > 0 || self.sync.has_confirmed_seqs()
     }
 
     pub(crate) fn start(&mut self, lane: Lane, request: Request, purpose: Purpose) {

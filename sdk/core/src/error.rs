@@ -67,7 +67,6 @@ pub(crate) fn own_failure(name: &str, message: &str) -> pb::Error {
 pub(crate) mod code {
     pub(crate) const MALFORMED_REQUEST: u32 = 1010;
     pub(crate) const REQUEST_TOO_LARGE: u32 = 1011;
-    pub(crate) const UNSUPPORTED_REQUEST: u32 = 1014;
     pub(crate) const CONVERSATION_NOT_FOUND: u32 = 3025;
     pub(crate) const MESSAGE_NOT_FOUND: u32 = 3026;
     pub(crate) const ALREADY_SENT: u32 = 3034;

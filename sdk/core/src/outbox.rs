@@ -24,9 +24,8 @@
 //!   conversation. Retries and their pauses are kept per [`Lane`], which has one request in flight.
 //! - A reply never attaches to the wrong message. A server that is restored from a backup gives
 //!   known sequence numbers to other messages. So a send carries `as_of`, a time of the server at
-//!   which the messages that it refers to existed. The server checks that from feature level 5,
-//!   unless `as_of` is 0. A reply without this check waits until the socket's sync has confirmed
-//!   the device's numbers.
+//!   which the messages that it refers to existed. The server checks that unless `as_of` is 0. A
+//!   reply without this check waits until the socket's sync has confirmed the device's numbers.
 //!
 //! # Example
 //! The user sends a photo and then a text to Ann, and a text to Bob. Bob's text goes at once,
@@ -400,8 +399,7 @@ impl ChatCore {
     pub(crate) fn fail_replies(&mut self, conversation: &str) {
         let waiting =
             self.outbox.records_in(conversation).filter(|record| record.outcome.is_none());
-        let replies =
-            waiting.filter(|record| is_reply(record) && !self.link.checks_as_of(record.as_of));
+        let replies = waiting.filter(|record| is_reply(record) && record.as_of == 0);
         let cmids = replies.filter_map(|record| Cmid::try_from(record.cmid.as_slice()).ok());
 
         for cmid in cmids.filter(|cmid| !self.is_in_flight(*cmid)).collect::<Vec<_>>() {

@@ -2,7 +2,7 @@
 
 use crate::{
     ChatCore, ThreadId,
-    conversations::{Update, may_count, thread_of},
+    conversations::{Update, thread_of},
     ids,
     model::{Event, LiveChatState},
     pb,
@@ -17,8 +17,8 @@ impl ChatCore {
                 message: Some(message),
                 sender_read,
             }) => {
-                let sender_read =
-                    sender_read.or_else(|| self.link.reports_read_state().then_some(message.seq));
+                // A server that says nothing of the sender's cursor has moved it.
+                let sender_read = sender_read.unwrap_or(message.seq);
                 self.on_message(&conversation, message, sender_read);
             }
             // It lacks the user's own reactions, and may be of a message that the user has hidden.
@@ -57,7 +57,7 @@ impl ChatCore {
         }
     }
 
-    fn on_message(&mut self, id: &str, message: pb::Message, sender_read: Option<u64>) {
+    fn on_message(&mut self, id: &str, message: pb::Message, sender_read: u64) {
         self.on_typing(id, &message.sender, false);
         let needs_server = self.needs_server_to_count(id, &message, sender_read);
         if let Some(root) = thread_of(&message) {
@@ -102,12 +102,7 @@ impl ChatCore {
     }
 
     /// Whether the effect of a message on counts and cursors depends on what the client lacks.
-    fn needs_server_to_count(
-        &self,
-        id: &str,
-        message: &pb::Message,
-        sender_read: Option<u64>,
-    ) -> bool {
+    fn needs_server_to_count(&self, id: &str, message: &pb::Message, sender_read: u64) -> bool {
         // Whether the user follows the thread, and whether a mention counts.
         let mentions_user =
             |options: &pb::Options| options.mention_all || options.mentions.contains(&self.user);
@@ -119,19 +114,11 @@ impl ChatCore {
             return true;
         }
 
-        // What is left unread, or on an older server whether it was scheduled, which reads nothing.
+        // What is left unread.
         if message.sender == self.user {
-            let is_from_elsewhere = || self.outbox.find(&message.cmid).is_none();
-            return sender_read.map_or_else(is_from_elsewhere, |read| read < message.seq);
+            return sender_read < message.seq;
         }
-
-        let Some(record) = self.conversations.get(id) else { return true };
-        if sender_read.is_some() {
-            return false;
-        }
-
-        let skips_unread = ids::group_of(id).is_none() && record.state.peer_read + 1 < message.seq;
-        skips_unread || (may_count(message) && !record.counts_unread)
+        self.conversations.get(id).is_none()
     }
 
     fn announce(&mut self, id: &str, message: pb::Message) {

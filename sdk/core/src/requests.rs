@@ -183,19 +183,17 @@ impl ChatCore {
     }
 
     pub(crate) fn on_app_response(&mut self, mut request: AppRequest, result: RequestResult) {
-        let is_keyed = self.link.has_request_guards() && !is_live(&request.body);
         match result {
             Ok(response) => {
                 // The user waits to see its effect.
                 self.dispatcher.end_pause(&Lane::Sync);
                 self.respond(request.id, Ok(response));
             }
-            // Without a key, a repetition may be refused just because the first had its effect.
+            // A repetition has the key of the first attempt, so its refusal is of that one too.
             Err(RequestError::Refused(error)) => {
-                request.is_in_doubt &= !is_keyed;
-                self.give_up(&request, Error::Refused { failure: error.into() });
+                self.respond(request.id, Err(Error::Refused { failure: error.into() }));
             }
-            Err(RequestError::Unknown) if !is_keyed && !is_repeatable(&request.body) => {
+            Err(RequestError::Unknown) if is_live(&request.body) => {
                 self.respond(request.id, Err(Error::OutcomeUnknown));
             }
             Err(error @ (RequestError::Deferred | RequestError::Unknown)) => {
@@ -252,7 +250,7 @@ const fn declare_presence(request: &mut Request) {
     }
 }
 
-/// Older servers know only the keys inside these requests.
+/// These requests have a key of their own.
 fn fill_key(request: &mut Request, key: Cmid) {
     if let Request::GroupCreate(pb::GroupCreate { key: own, .. })
     | Request::GroupCount(pb::GroupCount { key: own, .. }) = request
@@ -273,14 +271,4 @@ fn unpinned_by(request: &Request) -> Option<&str> {
 /// Whether a request goes to a live chat, which remembers no keys.
 const fn is_live(request: &Request) -> bool {
     matches!(request, Request::LiveSend(_))
-}
-
-/// Whether a request does no harm if it has its effect twice.
-const fn is_repeatable(request: &Request) -> bool {
-    match request {
-        // It would also hide or clear what came between the attempts.
-        Request::ConversationHide(_) => false,
-        Request::FriendGroupSet(set) => set.number != 0 || set.existing,
-        _ => !is_live(request),
-    }
 }

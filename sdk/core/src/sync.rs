@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use crate::{
     ChatCore, ThreadId,
-    dispatch::{Lane, Purpose, RequestError, RequestResult},
+    dispatch::{Lane, Purpose, RequestResult},
     error::code,
     ids,
     link::{RateClass, Urgency, frame_of},
@@ -137,10 +137,6 @@ impl ChatCore {
                 if !next.is_empty() {
                     self.sync.add_list(with_cursor(request.clone(), next));
                 }
-            }
-            Err(error) if is_unsupported(&error) => {
-                self.sync.remove_list(request);
-                self.dispatcher.end_pause(&Lane::Lists);
             }
             // It goes to the back, so that it holds up no other. After a refusal it begins again.
             Err(error) if error.is_final() => {
@@ -370,11 +366,6 @@ impl ChatCore {
         }
         self.out.write(Write::Progress(self.sync.progress.clone()));
     }
-}
-
-/// Whether the server is too old for a request, or its cluster's feature level too low.
-const fn is_unsupported(error: &RequestError) -> bool {
-    error.has_code(code::UNSUPPORTED_REQUEST) || error.has_code(code::FEATURE_NOT_YET)
 }
 
 /// The request for another page of a list.

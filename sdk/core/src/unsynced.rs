@@ -164,8 +164,7 @@ impl ChatCore {
     /// The cache goes whose numbers the read marks name. They stay if the server can check them.
     pub(crate) fn detach_read_marks(&mut self, conversation: &str) {
         let record = self.unsynced.records.get(conversation);
-        if let Some(record) = record.filter(|record| self.link.checks_as_of(record.as_of)).cloned()
-        {
+        if let Some(record) = record.filter(|record| record.as_of > 0).cloned() {
             read_marks(&record).for_each(|read| self.keep_read_mark(read, record.as_of));
         }
         self.drop_read_marks(conversation);

@@ -1,7 +1,6 @@
 //! The export and the erasure of the user's data (docs/chat/personal-data.md).
 
 use reqwest::{Method, Response, StatusCode};
-use sdk_core::model::Failure;
 use serde_json::Value;
 
 use crate::{
@@ -9,9 +8,6 @@ use crate::{
     driver::Handle,
     server::{self, text},
 };
-
-const ACCOUNT_NOT_FOUND: u32 = 3001;
-const FEATURE_NOT_YET: u32 = 5011;
 
 /// The user's newest export.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,7 +36,7 @@ impl Client {
     /// the last one.
     ///
     /// # Errors
-    /// [`Error::Refused`], for example by a server before 0.4.0, and [`Error::Unreachable`].
+    /// [`Error::Refused`] and [`Error::Unreachable`].
     pub async fn start_export(&self) -> Result<DataExport, Error> {
         self.spawn(|handle| async move {
             let response = send_export(&handle, Method::POST).await?;
@@ -66,17 +62,16 @@ impl Client {
     /// It then erases the account from the device and closes the client, as [`Self::log_out`] does.
     ///
     /// # Errors
-    /// [`Error::Refused`], with the code 5011 by a server before 0.4.0, and [`Error::Unreachable`],
-    /// also during the upgrade from one. After [`Error::Storage`], the server has erased it.
+    /// [`Error::Refused`] and [`Error::Unreachable`]. After [`Error::Storage`], the server has
+    /// erased it.
     pub async fn erase_account(&self) -> Result<(), Error> {
-        let deletion = self.spawn(|handle| async move { delete_and_erase(&handle).await }).await?;
+        self.spawn(|handle| async move { delete_and_erase(&handle).await }).await?;
 
         // Its other errors are of ending a login that has ended with the account.
         if let Err(error @ Error::Storage { .. }) = self.log_out().await {
             return Err(error);
         }
-        let only_deleted = "the account is deleted, but an older node has not erased its messages";
-        deletion.get("erasure").map(drop).ok_or_else(|| cannot_erase(only_deleted))
+        Ok(())
     }
 }
 
@@ -108,35 +103,12 @@ fn read_export(handle: &Handle, export: &Value) -> DataExport {
     }
 }
 
-async fn delete_and_erase(handle: &Handle) -> Result<Value, Error> {
+async fn delete_and_erase(handle: &Handle) -> Result<(), Error> {
     let (tokens, server) = (&handle.tokens, &handle.tokens.server);
-
-    // A server of 0.3.0 would only delete. It lacks this route, which a later one refuses to users.
-    let probe = tokens.send(server.rest(Method::GET, &["erasures"]).await?).await?;
-    match probe.status() {
-        StatusCode::FORBIDDEN => {}
-        StatusCode::NOT_FOUND => {
-            return Err(match server::check(probe).await {
-                Err(Error::Refused { failure }) if failure.code == ACCOUNT_NOT_FOUND => {
-                    Error::Refused { failure }
-                }
-                _ => cannot_erase("the server cannot erase accounts yet"),
-            });
-        }
-        _ => drop(server::check(probe).await?),
-    }
 
     let mut url = server.url(&["v1", "accounts", &handle.config.user]);
     url.set_query(Some("erase=true"));
     let request = server.request(Method::DELETE, url).await?.timeout(server::REQUEST_TIMEOUT);
     let response = tokens.send(request).await?;
-    server::read_json(response).await
-}
-
-fn cannot_erase(message: &str) -> Error {
-    let name = "FeatureNotYet".to_owned();
-    let message = message.to_owned();
-    Error::Refused {
-        failure: Failure { code: FEATURE_NOT_YET, name, message, ..Failure::default() },
-    }
+    server::check(response).await.map(drop)
 }

@@ -68,18 +68,17 @@ fn an_export_is_absent_then_preparing_and_a_second_one_is_the_first() {
 }
 
 #[test]
-fn an_erasure_closes_the_client_unless_the_server_would_leave_the_messages() {
-    let present = Scene::answering(&[(403, "{}"), (200, r#"{"erasure":{}}"#)]);
+fn an_erasure_closes_the_client_unless_it_is_refused() {
+    let present = Scene::answering(&[(200, r#"{"erasure":{}}"#)]);
     wait(present.client.erase_account()).unwrap();
-    let deletion = present.requests.try_iter().nth(1).unwrap();
+    let deletion = present.requests.try_iter().next().unwrap();
     assert_eq!(deletion, "DELETE /stoa/v1/accounts/ada?erase=true");
     assert_eq!(wait(present.client.send_text(CHAT, "late")), Err(Error::Closed));
 
-    let older = Scene::answering(&[]);
-    let refusal = wait(older.client.erase_account());
-    assert!(matches!(refusal, Err(Error::Refused { failure }) if failure.code == 5011));
-    assert_eq!(older.requests.try_iter().collect::<Vec<_>>(), ["GET /stoa/v1/erasures"]);
-    wait(older.client.send_text(CHAT, "still here")).unwrap();
+    let refusing = Scene::answering(&[(403, r#"{"code":1005}"#)]);
+    let refusal = wait(refusing.client.erase_account());
+    assert!(matches!(refusal, Err(Error::Refused { failure }) if failure.code == 1005));
+    wait(refusing.client.send_text(CHAT, "still here")).unwrap();
 }
 
 #[test]

@@ -47,7 +47,8 @@ fn serve(mut stream: &TcpStream, methods: &mpsc::SyncSender<String>) -> io::Resu
 fn greet(stream: &TcpStream) -> anyhow::Result<()> {
     let mut socket = WebSocket::from_raw_socket(stream, Role::Server, None);
     let rid = pb::ClientFrame::decode(socket.read()?.into_data())?.rid;
-    let connected = pb::Connected { user: "ada".to_owned(), ..pb::Connected::default() };
+    let connected =
+        pb::Connected { user: "ada".to_owned(), feature_level: 6, ..pb::Connected::default() };
     let frame = pb::ServerFrame { rid, push: 0, body: Some(Response::Connected(connected)) };
 
     socket.send(Message::binary(frame.encode_to_vec()))?;

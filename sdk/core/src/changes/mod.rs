@@ -190,7 +190,7 @@ impl ChatCore {
             record.conversation == conversation
                 && record.outcome.is_none()
                 && named_seq(record).is_some()
-                && !self.link.checks_as_of(record.request.as_of)
+                && record.request.as_of == 0
         });
 
         for key in keys {
@@ -255,20 +255,9 @@ impl ChatCore {
     /// Why the server must not get a change.
     fn obstacle_of(&self, record: &ChangeRecord) -> Option<pb::Error> {
         let age_ms = self.timer.now.unix_ms.saturating_sub(record.created_at);
-        match &record.request.body {
-            Some(Request::Schedule(_)) if age_ms > AGE_MAX_MS => {
-                Some(own_failure("TooOld", "it waited for more than six days; schedule it again"))
-            }
-            // An older server would change the content alone.
-            Some(Request::Edit(edit)) if edit.options.is_some() && !self.link.edits_options() => {
-                let cause = "an edit of options needs a server at feature level 5";
-                Some(pb::Error {
-                    code: code::FEATURE_NOT_YET,
-                    ..own_failure("FeatureNotYet", cause)
-                })
-            }
-            _ => None,
-        }
+        let is_schedule = matches!(record.request.body, Some(Request::Schedule(_)));
+        (is_schedule && age_ms > AGE_MAX_MS)
+            .then(|| own_failure("TooOld", "it waited for more than six days; schedule it again"))
     }
 
     fn accept_change(&mut self, key: Cmid, record: ChangeRecord, revision: u64) {

@@ -12,7 +12,7 @@ use std::{
     time::Duration,
 };
 
-pub(crate) use self::update::{Update, may_count, thread_of};
+pub(crate) use self::update::{Update, thread_of};
 use crate::{
     ChatCore, Topic,
     dispatch::{Lane, Purpose, RequestResult},
@@ -192,11 +192,7 @@ impl ChatCore {
         let record = self.conversations.ensure(&id);
         record.is_local = false;
         record.is_stale = is_stale;
-        record.counts_unread = if self.link.reports_read_state() {
-            !state.no_unread
-        } else {
-            record.counts_unread || state.unread > 0
-        };
+        record.counts_unread = !state.no_unread;
         let before = std::mem::replace(&mut record.state, state);
         if self.interests.new_messages && record.handed_over.is_none() {
             record.begin_new_messages(self.sync.new_messages_after());

@@ -5,8 +5,8 @@ use crate::{model::Viewer, pb, record::ConversationRecord};
 /// Something that happened to a conversation. It changes nothing in a state that already has it.
 #[derive(Clone, Debug)]
 pub(crate) enum Update {
-    /// A new message, and its sender's read cursor unless the server is too old to tell it.
-    Message { message: Box<pb::Message>, sender_read: Option<u64> },
+    /// A new message, and its sender's read cursor after it.
+    Message { message: Box<pb::Message>, sender_read: u64 },
     /// There are messages up to here.
     Head(u64),
     /// The user's cursors.
@@ -56,7 +56,7 @@ pub(crate) fn thread_of(message: &pb::Message) -> Option<u64> {
 }
 
 /// Whether a message is unread for those who did not send it, where anything is.
-pub(crate) fn may_count(message: &pb::Message) -> bool {
+fn may_count(message: &pb::Message) -> bool {
     let is_exempt = |options: &pb::Options| options.no_unread || options.thread.is_some();
     !message.sender.is_empty() && !message.options.as_ref().is_some_and(is_exempt)
 }
@@ -78,18 +78,15 @@ fn move_senders_cursors(
     state: &mut pb::Conversation,
     user: &str,
     message: &pb::Message,
-    sender_read: Option<u64>,
+    read: u64,
 ) {
     if thread_of(message).is_some() {
         return;
     }
 
-    let read = sender_read.unwrap_or(message.seq);
-    // An older server does not say whether it was scheduled, which matters if it skips messages.
-    let is_certain = sender_read.is_some() || state.peer_read.saturating_add(1) >= message.seq;
     if message.sender == user {
         move_cursors(state, read, read);
-    } else if is_certain && state.id.starts_with("c:") {
+    } else if state.id.starts_with("c:") {
         state.peer_read = state.peer_read.max(read);
         state.peer_delivered = state.peer_delivered.max(read);
     }

@@ -13,7 +13,7 @@ use self::{
 };
 use crate::{
     Config, Error, Output,
-    error::code,
+    error::{code, own_failure},
     model::{Connection, EndReason},
     output::OutputQueue,
     pb,
@@ -31,8 +31,8 @@ const SILENCE_MAX: Duration = Duration::from_mins(2);
 const RESPONSE_TIMEOUT_FACTOR: u32 = 3;
 const TOKEN_REFUSALS_MAX: u32 = 3;
 const RID_MAX: u32 = 1 << 31;
-/// The feature level of release 0.4.0.
-const LEVEL_5: u32 = 5;
+/// The feature level of Stoa 0.5.0. A cluster below it would ignore parts of requests.
+const LEVEL_MIN: u32 = 6;
 
 const CLOSE_UNAUTHORIZED: u32 = 4401;
 const CLOSE_FORBIDDEN: u32 = 4403;
@@ -98,8 +98,6 @@ pub(crate) struct Link {
     last_rid: u32,
     /// When each request of this socket that has no response was sent.
     unanswered: BTreeMap<u32, Duration>,
-    /// The cluster's feature level, as of the last handshake.
-    feature_level: u32,
     /// How far the server's clock is ahead of the device's, as of the last handshake.
     pub(crate) server_ahead_ms: i64,
     /// Why the last attempt failed, if the link knows.
@@ -119,7 +117,6 @@ impl Link {
             is_fetching_token: false,
             last_rid: 0,
             unanswered: BTreeMap::new(),
-            feature_level: 0,
             server_ahead_ms: 0,
             failure: None,
         }
@@ -291,26 +288,6 @@ impl Link {
         self.send(timer, frame_of(body), out)
     }
 
-    /// Whether the last server remembers the keys of requests, and checks their `as_of`.
-    pub(crate) const fn has_request_guards(&self) -> bool {
-        self.feature_level >= LEVEL_5
-    }
-
-    /// Whether the last server reports what a send has read, and where unread messages count.
-    pub(crate) const fn reports_read_state(&self) -> bool {
-        self.feature_level >= LEVEL_5
-    }
-
-    /// Whether the last server lets an edit change a message's options.
-    pub(crate) const fn edits_options(&self) -> bool {
-        self.feature_level >= LEVEL_5
-    }
-
-    /// Whether the last server keeps a request with this `as_of` away from later messages.
-    pub(crate) const fn checks_as_of(&self, as_of: u64) -> bool {
-        as_of > 0 && self.has_request_guards()
-    }
-
     /// The limits of the open socket.
     pub(crate) fn limits(&self) -> Option<pb::Limits> {
         let State::Online(session) = &self.state else { return None };
@@ -354,9 +331,18 @@ impl Link {
             return None;
         }
 
+        // The link keeps trying, since the server may be upgraded, and what waits is kept for that.
+        if connected.feature_level < LEVEL_MIN {
+            let cause = "the server is too old: this client needs Stoa 0.5.0 at feature level 6";
+            let error =
+                pb::Error { code: code::FEATURE_NOT_YET, ..own_failure("FeatureNotYet", cause) };
+            self.failure = Some(Error::Refused { failure: error.into() });
+            self.retry(timer, None, out);
+            return None;
+        }
+
         self.token_refusals = 0;
         self.failure = None;
-        self.feature_level = connected.feature_level;
         self.server_ahead_ms =
             connected.server_time.checked_signed_diff(timer.now.unix_ms).unwrap_or(0);
         self.state = State::Online(Box::new(Session::new(timer, &connected)));

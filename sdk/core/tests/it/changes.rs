@@ -1,4 +1,4 @@
-//! Changes that wait, on servers that can and cannot check what they name.
+//! Changes that wait, with and without a time by which the server checks what they name.
 
 use sdk_core::{
     Draft, Error, Output,
@@ -12,11 +12,9 @@ use crate::harness::{CHAT, Harness};
 const LAST_AT: u64 = 3_000;
 const RECALL: Change = Change::Recall { seq: 2 };
 
-fn client(level: u32) -> Harness {
+fn client() -> Harness {
     let last = Some(pb::Message { seq: 3, at: LAST_AT, ..pb::Message::default() });
-    let mut client = Harness::with_chat(pb::Conversation { head: 3, last, ..Default::default() });
-    client.level = level;
-    client
+    Harness::with_chat(pb::Conversation { head: 3, last, ..Default::default() })
 }
 
 fn change(client: &mut Harness, key: u8, change: Change) {
@@ -75,7 +73,7 @@ fn is_removed(client: &Harness, key: u8) -> bool {
 
 #[test]
 fn a_server_that_checks_times_gets_changes_replies_and_read_marks_also_after_a_reset() {
-    let mut client = client(5);
+    let mut client = client();
     let quote = SendOptions { reply_to: Some(2), ..SendOptions::default() };
     client.core.send(client.now, [9; 16], CHAT, Draft::Content(text()), quote).unwrap();
     client.core.mark_read(CHAT, None);
@@ -94,10 +92,13 @@ fn a_server_that_checks_times_gets_changes_replies_and_read_marks_also_after_a_r
 }
 
 #[test]
-fn an_older_server_gets_a_change_only_once_its_sync_has_confirmed_the_numbers() {
+fn a_change_without_a_time_goes_only_once_the_sync_has_confirmed_the_numbers() {
     for is_reset in [false, true] {
-        let mut client = client(0);
-        change_offline(&mut client, 1, RECALL);
+        let mut client = client();
+        client.core.change(client.now, [1; 16], CHAT, RECALL, Some(0)).unwrap();
+        client.run();
+        client.core.handle_closed(client.now, None);
+        client.run();
         client.connect();
         assert!(client.frame(is_recall).is_none());
 
@@ -113,7 +114,7 @@ fn an_older_server_gets_a_change_only_once_its_sync_has_confirmed_the_numbers() 
 
 #[test]
 fn a_refusal_goes_to_the_caller_or_else_to_the_listeners() {
-    let mut waiting = client(5);
+    let mut waiting = client();
     waiting.connect();
     change(&mut waiting, 1, RECALL);
     assert!(waiting.core.discard([1; 16]).is_err());
@@ -121,7 +122,7 @@ fn a_refusal_goes_to_the_caller_or_else_to_the_listeners() {
     assert!(matches!(waiting.results()[..], [Err(Error::Refused { .. })]));
     assert!(refusal_events(&waiting).is_empty() && is_removed(&waiting, 1));
 
-    let mut gone = client(5);
+    let mut gone = client();
     change_offline(&mut gone, 1, RECALL);
     gone.connect();
     gone.answer(is_recall, refusal("TooLate"));
@@ -130,7 +131,7 @@ fn a_refusal_goes_to_the_caller_or_else_to_the_listeners() {
 
 #[test]
 fn a_refused_schedule_keeps_its_text() {
-    let mut client = client(5);
+    let mut client = client();
     let id = "07".repeat(16);
     let options = SendOptions::default();
     change_offline(&mut client, 1, Change::Schedule { id, at: 1, content: text(), options });
@@ -143,7 +144,7 @@ fn a_refused_schedule_keeps_its_text() {
 
 #[test]
 fn changes_of_a_message_keep_their_order_but_a_recall_ends_an_edit_that_is_deferred() {
-    let mut client = client(5);
+    let mut client = client();
     client.connect();
     change(&mut client, 1, edit(EditOptions::default()));
     change(&mut client, 2, edit(EditOptions::default()));
@@ -158,7 +159,7 @@ fn changes_of_a_message_keep_their_order_but_a_recall_ends_an_edit_that_is_defer
 
 #[test]
 fn a_change_shows_until_the_list_has_it() {
-    let mut client = client(5);
+    let mut client = client();
     client.connect();
     client.answer_sync(pb::Synced::default());
     client.core.change(client.now, [1; 16], CHAT, Change::Recall { seq: 3 }, None).unwrap();
@@ -170,16 +171,4 @@ fn a_change_shows_until_the_list_has_it() {
         pb::Conversation { id, head: 3, first_visible: 1, revision: 1, ..Default::default() };
     client.answer(|own| matches!(own, Request::ConversationGet(_)), Response::Conversation(state));
     assert!(is_removed(&client, 1));
-}
-
-#[test]
-fn an_older_server_gets_no_edit_whose_options_it_would_ignore() {
-    let mut client = client(0);
-    client.connect();
-    client.answer_sync(pb::Synced::default());
-
-    change(&mut client, 1, edit(EditOptions { mentions: Some(Vec::new()), ..Default::default() }));
-    assert!(
-        matches!(&client.results()[..], [Err(Error::Refused { failure })] if failure.code == 5011)
-    );
 }

@@ -8,14 +8,14 @@ use sdk_core::{
 };
 
 pub(crate) const CHAT: &str = "c:ada:bob";
+/// The lowest feature level of a server that the client talks to.
+pub(crate) const LEVEL: u32 = 6;
 
 pub(crate) struct Harness {
     pub(crate) core: ChatCore,
     pub(crate) now: Now,
     /// All but those that concern the socket.
     pub(crate) outputs: Vec<Output>,
-    /// The feature level of the next handshake.
-    pub(crate) level: u32,
     /// How far the server's clock is ahead of the device's.
     pub(crate) server_ahead_ms: u64,
     unanswered: Vec<pb::ClientFrame>,
@@ -45,7 +45,6 @@ impl Harness {
             core,
             now: Now::default(),
             outputs: Vec::new(),
-            level: 0,
             server_ahead_ms: 0,
             unanswered: Vec::new(),
         }
@@ -61,7 +60,7 @@ impl Harness {
             user: "ada".into(),
             limits,
             ping_every_ms: u32::MAX,
-            feature_level: self.level,
+            feature_level: LEVEL,
             server_time: self.now.unix_ms + self.server_ahead_ms,
             ..pb::Connected::default()
         };

@@ -10,7 +10,7 @@ use sdk_core::{
     record::Stored,
 };
 
-use crate::harness::Harness;
+use crate::harness::{Harness, LEVEL};
 
 const REPLACED: Option<u16> = Some(4409);
 const ENDED: Connection = Connection::Ended { reason: EndReason::Replaced };
@@ -42,7 +42,8 @@ fn greet(core: &mut ChatCore) -> u32 {
 }
 
 fn connect(core: &mut ChatCore) {
-    let connected = pb::Connected { user: "ada".into(), ..pb::Connected::default() };
+    let connected =
+        pb::Connected { user: "ada".into(), feature_level: LEVEL, ..pb::Connected::default() };
     let body = Some(Response::Connected(connected));
     let frame = pb::ServerFrame { rid: greet(core), push: 0, body };
 
@@ -106,6 +107,24 @@ fn the_servers_reason_is_kept_until_the_client_is_online() {
     assert_eq!(core.last_failure(), None);
 }
 
+#[test]
+fn a_server_that_is_too_old_is_left_and_tried_again() {
+    let mut core = core();
+    let connected =
+        pb::Connected { user: "ada".into(), feature_level: LEVEL - 1, ..pb::Connected::default() };
+    let body = Some(Response::Connected(connected));
+    let frame = pb::ServerFrame { rid: greet(&mut core), push: 0, body };
+
+    core.handle_frame(Now::default(), &frame.encode_to_vec());
+    assert_eq!(core.status().connection, Connection::Offline);
+    assert!(
+        matches!(core.last_failure(), Some(Error::Refused { failure }) if failure.code == 5011)
+    );
+
+    core.handle_network_change(Now::default());
+    connect(&mut core);
+}
+
 fn is_renewal(request: &Request) -> bool {
     matches!(request, Request::Renew(_))
 }
@@ -122,6 +141,7 @@ fn with_token(life_s: u64, after_s: u64) -> Harness {
         server_time: SERVER_TIME_S * 1_000,
         token_expires_at: SERVER_TIME_S.saturating_add(life_s),
         ping_every_ms: u32::MAX,
+        feature_level: LEVEL,
         ..pb::Connected::default()
     };
 

@@ -13,7 +13,6 @@ use crate::harness::{CHAT, Harness};
 fn synced() -> Harness {
     let state = pb::Conversation { head: 3, active_at: 100, ..Default::default() };
     let mut client = Harness::with_chat(state);
-    client.level = 5;
     client.connect();
     client.answer_sync(pb::Synced::default());
     client
