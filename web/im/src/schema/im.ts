@@ -314,10 +314,7 @@ export interface Connected {
   limits?: Limits;
   /** When the token expires, in seconds since 1970. Send Renew before. */
   tokenExpiresAt?: Long;
-  /**
-   * The cluster's feature level; 0 from a server older than 0.4.0. Below 5, `key`, `as_of` and
-   * `seen` have no effect.
-   */
+  /** The cluster's feature level. */
   featureLevel?: number;
 }
 /** Limits that apply to the client. */

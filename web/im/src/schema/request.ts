@@ -270,7 +270,7 @@ export interface FriendGroupSet {
   number?: number;
   /** Empty: removes it. */
   name?: string;
-  /** The request means an existing group even if `number` is 0, which older servers gave out. */
+  /** The request means an existing group even if `number` is 0, which an old group may have. */
   existing?: boolean;
 }
 export interface RelationGet {
@@ -311,8 +311,8 @@ export interface GroupCreate {
    */
   key?: string;
   /**
-   * Set it in binary frames. Without it the server allows for older clients, which cannot send a
-   * rule that is zero.
+   * Set it in binary frames. Without it the server allows for clients that cannot send a rule
+   * that is zero.
    */
   hasPresence?: boolean;
 }
@@ -358,8 +358,8 @@ export interface GroupRulesSet {
   /** Removes the group's own retention, so that the cluster-wide setting applies. */
   clearRetention?: boolean;
   /**
-   * Set it in binary frames. Without it the server allows for older clients, which cannot send a
-   * rule that is zero.
+   * Set it in binary frames. Without it the server allows for clients that cannot send a rule
+   * that is zero.
    */
   hasPresence?: boolean;
   /** Removes a channel's own slow mode, so that its community's applies. */
@@ -506,8 +506,8 @@ export type AccountGet = Record<string, never>;
 export interface ContactRulesSet {
   rules?: ContactRules;
   /**
-   * Set it in binary frames. Without it the server allows for older clients, which cannot send a
-   * rule that is zero.
+   * Set it in binary frames. Without it the server allows for clients that cannot send a rule
+   * that is zero.
    */
   hasPresence?: boolean;
 }
