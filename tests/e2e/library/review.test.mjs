@@ -282,15 +282,6 @@ scenario(
     const sections = `${classifier.config("/classify", "review")}${ARCHIVE}${bucket}`;
     const cluster = later(await Cluster.start(3, () => ({ env: EAGER, sections })));
     const api = await client(cluster.all[0]);
-    await until(
-      "the task",
-      async () =>
-        (
-          await api.send("PUT", `/v1/assets/${(await api.ask("POST", "/v1/assets", {})).id}/review`, {
-            verdict: "pass",
-          })
-        ).status === 200,
-    );
 
     const { id } = await reviewedUpload(api, red);
     await decide(api, id, "pass");
