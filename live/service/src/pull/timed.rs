@@ -119,7 +119,7 @@ impl TimedPulls {
     pub async fn put(&self, provenance: &Provenance, mut task: Task) -> Result<(), Error> {
         let name = task.job_name();
         let before = job(&self.log, &name).and_then(|job| job.spec::<TimedPullJob>());
-        let scheduler = Scheduler { pulls: Arc::clone(&self.pulls.jobs) };
+        let scheduler = Scheduler { pulls: self.pulls.jobs.clone() };
         let pulled = scheduler.pulled(&task.stream);
         if let Some(before) = &before {
             let own = pulled.clone().filter(|pulled| before.owns(pulled));
