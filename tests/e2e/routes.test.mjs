@@ -87,11 +87,11 @@ async function guardedRoutes() {
   return (await routes()).filter((route) => !Object.values(PUBLIC).some((pattern) => pattern.test(route)));
 }
 
-/** `METHOD /path` for each operation of the OpenAPI document that is not deprecated. */
+/** `METHOD /path` for each operation of the OpenAPI document. */
 async function documentedRoutes() {
   const { paths } = await ok(shared.node, "GET", "/openapi.json");
   return Object.entries(paths).flatMap(([path, methods]) =>
-    Object.entries(methods).filter(([, operation]) => !operation.deprecated).map(([method]) => `${method.toUpperCase()} ${path}`));
+    Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`));
 }
 
 /** Calls a route, with `ROOM` wherever a room is named. */

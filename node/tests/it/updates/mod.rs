@@ -39,10 +39,8 @@ fn every_update_with_one_field_changes_nothing_else() {
 fn unknown_operations(api: &Value, cases: &[Case]) -> Vec<String> {
     let mut described = BTreeSet::new();
     for (path, methods) in api["paths"].as_object().unwrap() {
-        // A deprecated path is an alias, with the handler of a current one.
-        let is_current = |operation: &Value| operation["deprecated"] != true;
         let updating = ["put", "patch"].into_iter();
-        let updating = updating.filter(|method| methods.get(method).is_some_and(is_current));
+        let updating = updating.filter(|method| methods.get(method).is_some());
         described.extend(updating.map(|method| format!("{} {path}", method.to_uppercase())));
     }
 
