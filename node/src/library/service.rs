@@ -164,8 +164,7 @@ impl MediaService {
             audience: audience.clone(),
         };
         let live_tasks = LiveTasks::start(&media.stream_review, &context, live, parts)?;
-        let hls = &live.hls();
-        let failovers = Failovers::start(&context, live.registry(), hls, sandbox, &library);
+        let failovers = Failovers::start(&context, live.registry(), &live.hls(), sandbox, &library);
         let parts = media_pages::Parts {
             registry: live.registry(),
             egress_guard: live.egress_guard(),
@@ -176,7 +175,7 @@ impl MediaService {
             tasks: tasks.clone(),
         };
         let pages = Pages::start(&media.pages, &context, parts, *http)?;
-        let mesh = &context.mesh;
+        let (mesh, hls) = (&context.mesh, &live.hls());
         let renditions = Renditions::start(&media.renditions, mesh, live.registry(), hls, sandbox);
         let vod = Vod {
             library: library.clone(),
