@@ -52,7 +52,7 @@ pub(crate) struct StreamReports {
 }
 
 impl StreamReports {
-    /// They begin with the level that has sessions.
+    /// Starts the reports of sessions and viewers.
     pub(crate) fn start(log: &LogClient, mesh: &Mesh, registry: &StreamRegistry) -> Self {
         let tasks = TaskTracker::new();
         let stop = CancellationToken::new();

@@ -37,8 +37,7 @@ const SHARE_LASTS: Duration = Duration::from_secs(16);
 /// The streams that are watched on one node.
 type Share = Vec<(StreamName, ViewerCounts)>;
 
-/// Counts from the level on at which all nodes do. After `stop` it reports the minute that has
-/// begun, and ends.
+/// Counts the viewers. After `stop` it reports the minute that has begun, and ends.
 pub(crate) async fn count(
     log: LogClient,
     mesh: Mesh,

@@ -195,7 +195,7 @@ pub async fn require_host(api: &RoomsApi, caller: &Caller, room: &RoomName) -> R
     let Some(identity) = caller.identity.as_ref().filter(|_| caller.grant.room_join) else {
         return Ok(());
     };
-    // A host who joined before the cluster had the level for it has no badge and no protection yet.
+    // A host whose role was not noted at the join has no badge and no protection yet.
     if !caller.is_co_host() && api.log.state().meeting(room).contains(identity) {
         api.note_role(caller).await;
     }
