@@ -190,9 +190,7 @@ async fn record(
         [("name", Some(&name)), ("host", host.as_ref()), ("formerHost", former_host.as_ref())];
     for (field, text) in texts {
         if text.is_some_and(|text| !(1..=NAME_BYTES_MAX).contains(&text.len())) {
-            return Err(
-                malformed(format!("{field}: 1 to {NAME_BYTES_MAX} bytes are expected")).into()
-            );
+            return Err(malformed(format!("{field}: 1 to {NAME_BYTES_MAX} bytes are expected")));
         }
     }
 

@@ -30,9 +30,6 @@ pub async fn jobs(target: &Client) -> anyhow::Result<()> {
 /// # Errors
 /// The node does not answer or refuses.
 pub async fn level(target: &Client, action: &str) -> anyhow::Result<()> {
-    if target.status().await?.level.is_none() {
-        bail!("this node's program has no levels: ask an upgraded node, or hold with --data");
-    }
     target.ask(Method::POST, &format!("/v1/level/{action}"), None, None).await?;
     show_level(&target.status().await?)
 }

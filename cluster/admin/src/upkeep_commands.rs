@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{bail, ensure};
-use reqwest::{Method, StatusCode};
+use reqwest::Method;
 use tokio::time::{Instant, sleep};
 
 use crate::{

@@ -19,7 +19,7 @@ use openraft::{
     errors::{ClientWriteError, RaftError},
     metrics::WaitError,
 };
-use proto::{id::NodeId, level::Level};
+use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::{Mutex, MutexGuard},

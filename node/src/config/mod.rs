@@ -341,6 +341,7 @@ impl Config {
             };
             bail!("no API key is configured: {remedy} STOA_KEYS=\"key: secret\", or use --dev");
         }
+        self.check_level_max()?;
         self.check_values()
     }
 
@@ -355,7 +356,7 @@ impl Config {
     }
 
     /// The checks that hold for a node and for an edge.
-    fn check_values(&self) -> anyhow::Result<()> {
+    fn check_level_max(&self) -> anyhow::Result<()> {
         if self.level_max < Level::FLOOR {
             bail!(
                 "level_max is {}, but this program serves only from feature level {} on: remove the key",
@@ -363,6 +364,10 @@ impl Config {
                 Level::FLOOR
             );
         }
+        Ok(())
+    }
+
+    fn check_values(&self) -> anyhow::Result<()> {
         secrets::check(self)?;
         self.key_settings().check()?;
         if self.source.ignores("applications") {

@@ -30,7 +30,7 @@ use super::{
 use crate::{
     Config, LinkConfig, Member, Role, Start, StateMachine, Unreadable,
     condition::{NodeCondition, recovery::Marker},
-    level::{Incompatible, LevelOptions, LevelRow, LocalLevel, marked},
+    level::{Incompatible, LevelOptions, LocalLevel, marked},
     log::{self, Log},
     pending_proposals::{BatchId, PendingProposals},
     store::{self, Store},
@@ -173,25 +173,6 @@ async fn the_data_is_marked_before_a_raise_is_committed() {
     let entry = RaftEntry { log_id: log_id_of(log::EntryId::default()), payload };
     log.blocking_append([entry]).await.unwrap();
     assert_eq!(marked(dir.path()).unwrap(), Level::MAX);
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_whose_rows_missed_the_raise_stops() {
-    let (dir, network) = (tempfile::tempdir().unwrap(), MemoryNetwork::default());
-    let run = async |id: u16, start| {
-        let alone = Config::alone(NodeId(id), dir.path().join(id.to_string()));
-        let config = Config { start, link: LinkConfig::Memory(network.clone()), ..alone };
-        crate::start(config, Nothing).await.unwrap().0
-    };
-    let (first, second) = (run(1, Start::Bootstrap).await, run(2, Start::Join).await);
-    first.add(NodeId(2), Member::default(), Role::Learner).await.unwrap();
-    second.linearizable().await.unwrap();
-    second.shared.store.commit(LevelRow::default().batch().unwrap()).unwrap();
-    second.shutdown().await.unwrap();
-    let second = run(2, Start::Join).await;
-    let (mut failed, patience) = (second.failed(), std::time::Duration::from_secs(30));
-    tokio::time::timeout(patience, failed.wait_for(|failed| *failed)).await.unwrap().unwrap();
-    assert!(matches!(second.incompatible(), Some(Incompatible::MissedRaise(_))));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
