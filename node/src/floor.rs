@@ -32,10 +32,6 @@ pub(crate) async fn wait_before_serving(
     cluster: &ClusterHandle,
     http: SocketAddr,
 ) -> anyhow::Result<()> {
-    if !cluster.is_below_floor() {
-        return Ok(());
-    }
-
     let listener = TcpListener::bind(http).await.with_context(|| format!("listening on {http}"))?;
     // Whoever starts the nodes in turn must get on to the next, which this one needs for a quorum.
     systemd::listening();
@@ -57,8 +53,9 @@ pub(crate) async fn wait_before_serving(
 }
 
 fn reason(cluster: &ClusterHandle) -> String {
+    let faults: String = cluster.faults().iter().map(|fault| format!(" {fault}")).collect();
     format!(
-        "the node's data is at feature level {}, and it serves from level {} on: {}",
+        "the node's data is at feature level {}, and it serves from level {} on: {}.{faults}",
         cluster.level(),
         Level::FLOOR,
         cluster.floor_obstacle()

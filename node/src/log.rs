@@ -57,7 +57,6 @@ pub(crate) async fn start(
     let local = local(config, addresses);
     let feed = (!config.chat.search_index_disabled).then(|| index.feed());
     let is_new = !cluster_raft::has_data(&local.dir)?;
-    let was_below_floor = cluster_raft::is_below_floor(&local.dir, &local.level)?;
     let accepts_lost_log = config.accepts_lost_log;
     let storage = config.store_settings()?;
     let mut config =
@@ -91,7 +90,7 @@ pub(crate) async fn start(
         spawn::task(report_missing_peers(cluster.clone()));
     }
     // A node that still waits to be added has a folder, but no data of a cluster.
-    let has_old_data = was_below_floor && !cluster.members().is_empty();
+    let has_old_data = !is_new && cluster.is_below_floor() && !cluster.members().is_empty();
     let join = JoinService::start(local, is_new, cluster.clone(), log.clone()).await?;
     Ok(StartedLog { cluster, log, join, dispatcher, has_old_data })
 }

@@ -72,8 +72,8 @@ pub(crate) fn show(status: &Status, base: &str) -> anyhow::Result<()> {
         say(&format!("cluster {id}"))?;
     }
     show_level(status)?;
-    if let Some(storage) = status.storage.as_ref().filter(|store| !store.collections.is_empty()) {
-        show_storage(storage)?;
+    if !status.storage.collections.is_empty() {
+        show_storage(&status.storage)?;
     }
     show_last_backup(status)?;
     for node in &status.nodes {

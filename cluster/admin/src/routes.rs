@@ -199,8 +199,7 @@ async fn cluster_status(admin: &Admin) -> Status {
         health: verdict.status,
         warnings: findings.iter().map(|found| format!("{} {}", found.text, found.action)).collect(),
         findings,
-        // `stoa backup` takes a node without this field for one that has no store.
-        storage: Some(storage.unwrap_or_default()),
+        storage: storage.unwrap_or_default(),
         last_backup: admin.last_backup(),
         trial: platform_outbound::trial::is_on(),
         may_be_clone: admin.store.may_be_clone(),

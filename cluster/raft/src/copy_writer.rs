@@ -32,8 +32,8 @@ pub(crate) fn room_for_copy(dir: &Path) -> io::Result<u64> {
     Ok(free_bytes.saturating_sub(left_by_copy(spare_bytes(disk_bytes))))
 }
 
-/// A snapshot or a merged segment. There was room when it began, but a backup, an upload or another
-/// program may take that meanwhile.
+/// A snapshot, a merged segment or a kept backup. Even if there was room when it began, an upload
+/// or another program may take that meanwhile.
 pub(crate) struct CopyWriter {
     file: PacedWriter<Arc<File>>,
     /// A folder on the disk that is watched.

@@ -2,15 +2,16 @@
 //! `stoa restore` reads them, and the next compaction deletes them.
 
 use std::{
-    fs, io,
+    fs::{self, File},
+    io,
     path::{Path, PathBuf},
 };
 
-use background::PacedWriter;
 use proto::level::Level;
 
 use crate::{
-    file::{Unfinished, free_bytes, rename_durably},
+    copy_writer::CopyWriter,
+    file::{Unfinished, rename_durably},
     raft::machine,
     store::{Store, StoreError},
 };
@@ -27,18 +28,15 @@ pub(crate) enum Occasion {
     Outvoted(u64),
 }
 
-/// Writes the rows, and returns where. It blocks.
+/// Writes the rows, and returns where. It blocks, and fails before it takes the log's room.
 pub(crate) fn write(store: &Store, dir: &Path, occasion: Occasion) -> Result<PathBuf, StoreError> {
-    // A full disk would stop the log. A backup has whole keys, so it can be twice the store's size.
-    if free_bytes(dir)? < store.disk_bytes().saturating_mul(4) {
-        return Err(io::Error::from(io::ErrorKind::StorageFull).into());
-    }
     let path = dir.join(match occasion {
         Occasion::BeforeLevel(level) => format!("{BEFORE_LEVEL}{level}.backup"),
         Occasion::Outvoted(index) => format!("{OUTVOTED}{index}.backup"),
     });
     let part = Unfinished::new(path.with_extension("part"));
-    let (file, _) = store.export(PacedWriter::create(&part.path)?, machine::header)?;
+    let writer = CopyWriter::new(File::create(&part.path)?, dir);
+    let (file, _) = store.export(writer, machine::header)?;
     file.finish()?;
     rename_durably(&part.path, &path)?;
     Ok(path)

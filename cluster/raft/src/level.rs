@@ -25,9 +25,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use crate::{
-    error::StartError,
     file::{sync_dir, write_durably},
-    owner::has_data,
     skip::CommandName,
 };
 
@@ -114,7 +112,7 @@ pub enum Incompatible {
     Rows(String),
     /// The operator holds the data at a level at which this program does not serve.
     #[error(
-        "this node holds its data at feature level {held}, and this program needs level {floor} or higher. To keep the level, run the previous program. To upgrade, run `stoa cluster level release --data` with this node's data directory, and start it again"
+        "this node holds its data at feature level {held}, and this program needs level {floor} or higher. To keep the level, run the previous program on all nodes: most voters with this one raise it in spite of the hold. To upgrade, run `stoa cluster level release --data` with this node's data directory, and start it again"
     )]
     Held {
         /// The data's level.
@@ -148,28 +146,8 @@ pub(crate) fn check(needed: Level, highest: Level) -> Result<(), Incompatible> {
     if needed > highest { Err(Incompatible::Level { needed, highest }) } else { Ok(()) }
 }
 
-/// Whether a node's folder ([`crate::Config::dir`]) has data that is still below the floor.
-///
-/// # Errors
-/// The folder cannot be read.
-pub fn is_below_floor(dir: &Path, options: &LevelOptions) -> io::Result<bool> {
-    Ok(has_data(dir)? && marked(dir)? < options.floor)
-}
-
-/// Refuses a folder that is held below the floor. It writes nothing, so the previous program can
-/// still run there.
-///
-/// # Errors
-/// [`Incompatible::Held`], or the folder cannot be read.
-pub fn check_hold(dir: &Path, options: &LevelOptions) -> Result<(), StartError> {
-    if is_below_floor(dir, options)? && is_held(dir) {
-        return Err(Incompatible::Held { held: marked(dir)?, floor: options.floor }.into());
-    }
-    Ok(())
-}
-
 /// In doubt it is held: a raise cannot be undone.
-fn is_held(dir: &Path) -> bool {
+pub(crate) fn is_held(dir: &Path) -> bool {
     dir.join(HOLD_FILE).try_exists().unwrap_or(true)
 }
 

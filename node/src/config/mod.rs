@@ -355,7 +355,6 @@ impl Config {
         Ok(())
     }
 
-    /// The checks that hold for a node and for an edge.
     fn check_level_max(&self) -> anyhow::Result<()> {
         if self.level_max < Level::FLOOR {
             bail!(
@@ -367,6 +366,7 @@ impl Config {
         Ok(())
     }
 
+    /// The checks that hold for a node and for an edge.
     fn check_values(&self) -> anyhow::Result<()> {
         secrets::check(self)?;
         self.key_settings().check()?;

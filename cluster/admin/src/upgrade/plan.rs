@@ -246,7 +246,7 @@ fn check_comes_back(
 fn check_ready(status: &Status, node: u16, process: &ProcessStatus) -> Result<(), Obstacle> {
     let Some(reason) = failure_to_serve(process).cloned() else { return Ok(()) };
 
-    let mut stores = status.storage.iter().flat_map(|storage| &storage.nodes);
+    let mut stores = status.storage.nodes.iter();
     let report = stores.find(|store| store.node == node).and_then(|store| store.report.as_ref());
     let awaits_copies = report.is_some_and(|report| report.awaits > Some(0));
     if awaits_copies && status.leader.is_some() {

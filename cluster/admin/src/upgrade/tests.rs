@@ -188,7 +188,7 @@ fn only_a_wait_for_copies_outlasts_the_timeout() {
         let mut status = cluster(3);
         let store = json!({ "node": 2, "objects": 0, "bytes": 0, "report": { "awaits": awaits } });
         let storage = json!({ "collections": [], "nodes": [store], "lost": [] });
-        status.storage = Some(serde_json::from_value(storage).unwrap());
+        status.storage = serde_json::from_value(storage).unwrap();
         status.leader = leader;
         process(&mut status, 2).not_ready = Some("not yet".into());
         plan(&status, &Goal::Upgrade, false).unwrap_err().iter().any(Obstacle::is_work)

@@ -1,7 +1,11 @@
 //! Opening a data folder: its parts are checked against each other, and mended where that loses
 //! nothing.
 
-use std::{io, path::PathBuf, thread};
+use std::{
+    io,
+    path::{Path, PathBuf},
+    thread,
+};
 
 use proto::{cluster::ClusterId, id::NodeId, level::Level};
 
@@ -11,7 +15,7 @@ use crate::{
     error::{StartError, error_chain},
     file::remove_file_if_there,
     kept_backups::{self, Occasion},
-    level::{self, LevelRow},
+    level::{self, Incompatible, LevelOptions, LevelRow},
     log::{self, EntryId, Log, LogError, LogLock, Salvage},
     member::node_id,
     owner,
@@ -60,7 +64,7 @@ struct Parts<'a> {
 pub(crate) fn open(config: &Config) -> Result<OpenFolder, StartError> {
     // Before the log: recovery would cut off records that it does not know.
     level::check(level::marked(&config.dir)?, config.level.highest)?;
-    level::check_hold(&config.dir, &config.level)?;
+    check_hold(&config.dir, &config.level)?;
     let mut parts = Parts::open(config)?;
     let checked = parts.check();
     if checked.is_err() {
@@ -68,6 +72,19 @@ pub(crate) fn open(config: &Config) -> Result<OpenFolder, StartError> {
         parts.lose_log(String::new());
     }
     checked
+}
+
+/// Refuses a node's folder ([`crate::Config::dir`]) that is held below the floor. It writes
+/// nothing, so the previous program can still run there.
+///
+/// # Errors
+/// [`Incompatible::Held`], or the folder cannot be read.
+pub fn check_hold(dir: &Path, options: &LevelOptions) -> Result<(), StartError> {
+    let held = level::marked(dir)?;
+    if held < options.floor && owner::has_data(dir)? && level::is_held(dir) {
+        return Err(Incompatible::Held { held, floor: options.floor }.into());
+    }
+    Ok(())
 }
 
 impl<'a> Parts<'a> {

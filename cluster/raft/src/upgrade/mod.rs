@@ -158,7 +158,9 @@ impl Upgrader {
                 format!(". Node {} is not reached: {cause}", node.0)
             });
             let causes: String = causes.collect();
-            return format!("there is no leader until most voters run this program{causes}");
+            return format!(
+                "there is no leader until most voters run this program{causes}. If most voters are lost for good, back this node up with its previous program, and restore that backup with this one"
+            );
         };
 
         if self.readiness.lock().serves_below(leader, self.local.options.floor) {
@@ -167,7 +169,7 @@ impl Upgrader {
                 leader.0
             );
         }
-        self.obstacle()
+        format!("node {} leads, and {}", leader.0, self.obstacle())
     }
 
     /// Polls and raises until the cluster is at this program's highest level, and has its id.
@@ -268,7 +270,10 @@ impl Upgrader {
         });
         let kept = kept.await.map_err(|error| {
             tracing::warn!(error, "the feature level stays: its backup failed");
-            format!("the backup before level {to} failed: {error}")
+            let megabytes = self.store.disk_bytes().saturating_mul(2).div_ceil(1 << 20);
+            format!(
+                "the backup before level {to}, which takes up to {megabytes} MB, failed: {error}"
+            )
         });
         BACKUP_FAILING.set("", kept.as_ref().err().map(|why| format!("The level stays: {why}")));
         *self.backup_error.lock() = kept.clone().err();
