@@ -211,18 +211,29 @@ impl LogClient {
     /// [`ErrorCode::FeatureNotYet`], which names the part.
     pub fn require_rule_for(&self, part: &str, rule: Rule) -> Result<(), NodeError> {
         self.require_rule(rule)
-            .map_err(|error| NodeError::new(error.code, format!("{part} {}", error.message)))
+            .map_err(|error| NodeError { message: format!("{part} {}", error.message), ..error })
+    }
+
+    /// Refuses a request on a node that has started without data, until it has caught up with the
+    /// floor. No other node runs its services below the floor.
+    ///
+    /// # Errors
+    /// [`ErrorCode::NoLeader`], which asks for a retry.
+    pub fn require_floor(&self) -> Result<(), NodeError> {
+        if self.level() >= Level::FLOOR {
+            return Ok(());
+        }
+        let message = "this node has not caught up with its cluster yet";
+        let retry = Retry::After(CATCH_UP_RETRY_AFTER);
+        Err(NodeError { retry, ..NodeError::new(ErrorCode::NoLeader, message) })
     }
 
     fn level_refusal(&self, needed: Level) -> NodeError {
-        let level = self.level();
-        // Only a node that has started without data runs its services below the floor.
-        if level < Level::FLOOR {
-            let message = "this node has not caught up with its cluster yet";
-            let retry = Retry::After(CATCH_UP_RETRY_AFTER);
-            return NodeError { retry, ..NodeError::new(ErrorCode::NoLeader, message) };
+        if let Err(refusal) = self.require_floor() {
+            return refusal;
         }
 
+        let level = self.level();
         let obstacle = self.level_obstacle();
         let message = format!("needs level {needed}, the cluster has {level}: {obstacle}");
         NodeError::new(ErrorCode::FeatureNotYet, message)

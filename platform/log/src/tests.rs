@@ -109,6 +109,8 @@ async fn a_node_that_has_not_reached_the_floor_asks_for_a_retry() {
     assert_eq!(code, ErrorCode::NoLeader);
     assert_eq!(retry, Retry::After(Duration::from_millis(500)));
     assert_eq!(log.state().rooms.count(), 0);
+    // Its rows are empty, so any answer from them would be wrong.
+    assert_eq!(log.catch_up_or_refuse().await.unwrap_err().code, ErrorCode::NoLeader);
 
     memory.set_level(Level::FLOOR);
     log.submit::<Rooms>(&create("hall")).await.unwrap();

@@ -70,6 +70,8 @@ async fn admit(
     let (mut user, provenance) = match who {
         Principal::User(user, provenance) => (user, provenance),
         Principal::Guest(guest) => {
+            // Clients would take the level in its welcome for that of too old a server.
+            chat.shared.log.require_floor().map_err(|error| refused(error.into()))?;
             let room = guest.room.to_string();
             let share = chat.shared.limiter.charge_guest(permit, &room, &guest.speaker.id, address);
             share.map_err(|error| (Close::TooFast, Some(error)))?;

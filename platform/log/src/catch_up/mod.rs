@@ -59,7 +59,7 @@ impl LogClient {
     ///
     /// # Errors
     /// `NodeOverloaded`: this node is behind its leader or stands aside, so another has a better
-    /// answer.
+    /// answer. `NoLeader`: it has started without data, and knows nothing yet.
     pub async fn catch_up_or_refuse(&self) -> Result<Freshness, NodeError> {
         let message = match self.freshness_within(REFUSE_AFTER).await {
             Freshness::Behind => "this node is behind its cluster: ask another",
@@ -67,6 +67,7 @@ impl LogClient {
                 "this node stands aside, and its status says why: ask another"
             }
             freshness @ (Freshness::Current | Freshness::NoLeader) => {
+                self.require_floor()?;
                 return Ok(counted(freshness));
             }
         };
