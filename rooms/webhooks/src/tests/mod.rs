@@ -127,6 +127,16 @@ fn create() -> RoomAction {
     RoomAction::Create { sid: "RM_1".into(), settings: RoomSettings::default() }
 }
 
+async fn fill_hall(log: &LogClient, participants: u32) {
+    hall(log, create()).await;
+    for number in 0..participants {
+        let participant =
+            Participant::new(format!("PA_{number}").into(), format!("{number}").into());
+        let participant = Box::new(participant);
+        hall(log, RoomAction::Join { room_sid: "RM_1".into(), create: None, participant }).await;
+    }
+}
+
 async fn until(condition: impl Fn() -> bool) {
     let mut polls = tokio::time::interval(POLL);
     let met = async {
@@ -305,6 +315,23 @@ async fn events_before_the_registration_arrive_ahead_of_later_ones() {
 }
 
 #[tokio::test]
+async fn more_events_than_one_batch_before_the_registration_arrive_in_order() {
+    let mut back_end = BackEnd::new(&[]).await;
+    let (_, log) = memory_log();
+    fill_hall(&log, 300).await;
+    let webhooks = start(&[&back_end.url], &log);
+    hall(&log, RoomAction::Close).await;
+    assert!(!webhooks.endpoints.are_registered(&log));
+
+    for remaining in (0..300).rev() {
+        assert_eq!(back_end.next().await.2.room.unwrap().num_participants, remaining);
+    }
+    assert_eq!(back_end.names(1).await, ["room_finished"]);
+    webhooks.drain(PATIENCE).await;
+    assert_eq!(webhooks.counts(), WebhookCounts { sent: 301, ..WebhookCounts::default() });
+}
+
+#[tokio::test]
 async fn an_event_before_the_registration_reaches_old_and_new_receivers_once() {
     let (mut old, mut new) = (BackEnd::new(&[]).await, BackEnd::new(&[]).await);
     let (_, log) = memory_log();
@@ -339,12 +366,7 @@ async fn without_a_leader_a_node_starts_and_its_events_wait_in_a_bounded_queue()
 async fn a_room_of_a_thousand_closes_without_a_loss() {
     let mut back_end = BackEnd::new(&[]).await;
     let (_, log) = memory_log();
-    hall(&log, create()).await;
-    for number in 0..1_000 {
-        let (sid, identity) = (format!("PA_{number}"), format!("{number}"));
-        let participant = Box::new(Participant::new(sid.into(), identity.into()));
-        hall(&log, RoomAction::Join { room_sid: "RM_1".into(), create: None, participant }).await;
-    }
+    fill_hall(&log, 1_000).await;
     let webhooks = start(&[&back_end.url], &log);
     webhooks.registered().await;
     hall(&log, RoomAction::Close).await;
