@@ -2,7 +2,8 @@
 //! generated from them.
 //!
 //! Names follow Prometheus' conventions: base units, and `_total` on counters only. Dashboards
-//! and alerts rely on them, so a name that the last release's manual lists stays.
+//! and alerts rely on them, so a name that the last release's manual lists stays, unless
+//! nothing can count it any more.
 #![no_std]
 
 /// The type of a metric.

@@ -75,7 +75,7 @@ impl From<StreamError> for RelayedFile {
 
 /// The HLS of other nodes.
 pub trait RemoteOrigins: Send + Sync {
-    /// What [`Hls::answer_node`] returns on a node. `None` also if that is gone, or too old.
+    /// What [`Hls::answer_node`] returns on a node. `None` also if that does not answer.
     fn fetch<'a>(&'a self, node: NodeId, target: &'a str) -> BoxFuture<'a, Option<RelayedFile>>;
 }
 
@@ -174,7 +174,7 @@ impl Hls {
     }
 
     /// Answers an admitted viewer from the stream's origin node. `None`: this node segments the
-    /// stream, because it is the origin or because that is too old to relay.
+    /// stream, because it is the origin or because that has never answered.
     pub(super) async fn relay(
         &self,
         stream: &str,
