@@ -1,13 +1,16 @@
 //! The sections of applications: their faults, sign-up, adopting, removing and deleting.
 
+use std::fs;
+
+use live_core::utc::Utc;
 use serde_json::{Value, json};
 
 use super::{NAME_NOT_OWNED, SHOP, two_applications};
 use crate::{
     chat::support::{assert_says, column, table},
     harness::{
-        API_KEY, API_SECRET, ChatSocket, Client, Node, SECOND, SignalSocket, join_token, pass,
-        secret_of, simulate, text, until,
+        API_KEY, API_SECRET, Answer, ChatSocket, Client, Node, SECOND, SignalSocket, StandIn,
+        join_token, now_ms, pass, secret_of, simulate, skip_to_today, text, until,
     },
 };
 
@@ -195,6 +198,44 @@ fn a_reload_that_leaves_the_operator_only_a_confined_key_is_refused() {
 
         config["applications"]["shop"]["keys"] = json!([API_KEY]);
         assert_invalid(&node, config, "the key key-of-shop stays confined").await;
+    });
+}
+
+#[test]
+fn a_removed_applications_recordings_do_not_play_without_its_callback() {
+    simulate(async |world| {
+        skip_to_today().await;
+        let paywall = StandIn::start(|_| Answer::json(json!({ "allow": true }))).await;
+        let without_shop = json!({ "live": { "play": { "keys": [secret_of("viewers")] } } });
+        let mut config = without_shop.clone();
+        SHOP.configure(&mut config);
+        config["callbacks"]["before"] =
+            json!([{ "url": paywall.url(), "kinds": ["play"], "application": "shop" }]);
+        let node = world.node(config).await;
+
+        let [start, end] = [120_000, 60_000].map(|ms| Utc::from_unix_ms(now_ms() - ms).compact());
+        let name = format!("shop--show_{start}_{end}.mp4");
+        fs::write(node.data().join("recordings").join(name), "a paid show").unwrap();
+        pass(5 * SECOND).await;
+
+        // The cluster's key makes the link, so it does not end with the application's key.
+        let claims = json!({ "nodeAdmin": true, "video": { "roomRecord": true } });
+        let back_end = node.anonymous().with_claims(claims);
+        let spec = json!({ "recordedSince": now_ms() / 1_000 - 3_600 });
+        let links = back_end.post("/v1/streams/shop--show/links", spec).ok().await;
+        let (_, query) = links["watchUrl"].as_str().unwrap().split_once('?').unwrap();
+        let status = async |viewer: &str| {
+            let path = format!("/live/shop--show/recorded/{start}.mp4?{query}&user={viewer}");
+            node.anonymous().get(&path).await.status
+        };
+        assert_eq!(status("ada").await, 200);
+        paywall.answer(|_| Answer::json(json!({ "allow": false })));
+        assert_eq!(status("eve").await, 403);
+
+        node.write_config(without_shop);
+        node.restart().await;
+        pass(5 * SECOND).await;
+        assert_ne!(status("eve").await, 200, "the recording plays without its paywall");
     });
 }
 
