@@ -237,6 +237,36 @@ scenario("files in S3 are backed up too, and restored into an empty bucket", {},
   assert.match(await succeeds(["backup", "--url", node.http, "--to", folder, "--keep", "14"]), /^warning: .*the new one has none/m);
 });
 
+scenario("a restore whose keys may only write replaces no newer file, and stops if the store ignores conditions", {}, async ({ later }) => {
+  const store = later(await Store.plan());
+  await store.start();
+  const storeAt = (endpoint) => {
+    const s3 = { ENDPOINT: endpoint, BUCKET: "lives", FOLDER: "calls", ACCESS_KEY: "key", SECRET_KEY: "secret", REGION: "us-east-1" };
+    return Object.fromEntries(Object.entries(s3).map(([key, value]) => [`STOA_LIVE__STORE__${key}`, value]));
+  };
+  const cluster = later(await machines(1, storeAt(store.url)));
+  const [node] = cluster.all;
+  const folder = join(cluster.dir, "backup");
+  await form([node]);
+  await writeFile(join(dataOf(node), "recordings/talk.mp4"), "older");
+  await until("the recording to be uploaded", async () => (await store.names()).includes("calls/talk.mp4"));
+  assert.match(await succeeds(["backup", "--url", node.http, "--to", folder]), /, and 1 recording of the bucket$/m);
+  await node.end("SIGTERM");
+
+  const authorization = "AWS4-HMAC-SHA256 Credential=key/20260101/us-east-1/s3/aws4_request, SignedHeaders=host, Signature=0";
+  assert.ok((await fetch(`${store.url}/lives/calls/talk.mp4`, { method: "PUT", headers: { authorization }, body: "newer" })).ok);
+  const writeOnly = storeAt(await store.denyReadsOf("lives"));
+  const restore = (name) => ["restore", folder, "--data", join(cluster.dir, name)];
+  const stored = async () => (await store.get("s3://lives/calls/talk.mp4")).text();
+
+  await succeeds(restore("conditional"), writeOnly);
+  assert.equal(await stored(), "newer");
+
+  store.ignoresCondition = () => true;
+  await fails(restore("unconditional"), /the keys cannot see whether \S*talk\.mp4 exists/, writeOnly);
+  assert.equal(await stored(), "newer");
+});
+
 scenario("without live.store.folder, a backup takes the folders of egresses, and fails if there are others", {}, async ({ room, later }) => {
   const store = later(await Store.plan());
   await store.start();

@@ -47,13 +47,15 @@ const SMALL = new EncodingOptions({ width: 320, height: 180, framerate: 10, vide
 const ENDED = [EgressStatus.EGRESS_COMPLETE, EgressStatus.EGRESS_FAILED, EgressStatus.EGRESS_ABORTED];
 
 const store = await Store.plan();
-const STORES = `${store.config}[egress]\nbuckets = ["archive", "drop-box", "never-made"]\n`;
+const STORES = `${store.config}[egress]\nbuckets = ["archive", "drop-box", "unconditional", "never-made"]\n`;
 const shared = stage({
   node: async () => {
     await store.start();
     await store.add("archive");
     await store.add("drop-box");
-    const stores = STORES.replace(store.url, await store.denyReadsOf("drop-box"));
+    await store.add("unconditional");
+    store.ignoresCondition = (url) => url.startsWith("/unconditional/");
+    const stores = STORES.replace(store.url, await store.denyReadsOf("drop-box", "unconditional"));
     return { config: `${stores}private_networks = true\n`, env: OPEN_STREAMS };
   },
 });
@@ -396,13 +398,17 @@ async function sparesForeignFiles(bucket, { room, later }) {
   assert.match(segmentResults[0].playlistName, /\/index-\d{17}\.m3u8$/);
   const playlist = await listing(segmentResults[0].playlistLocation, 1);
   assert.match(playlist.text, /ENDLIST/);
-  await inspect(await joined(segmentResults[0].playlistLocation, ["part_init_0.mp4", ...playlist.segments]));
+  const [, header] = /#EXT-X-MAP:URI="([^"]+)"/.exec(playlist.text);
+  await inspect(await joined(segmentResults[0].playlistLocation, [header, ...playlist.segments]));
   await download(`s3://${bucket}/${imageResults[0].filenamePrefix}_00000.jpeg`);
   assert.equal((await fileOf({ fileResults })).location, `s3://${bucket}/${room}/call-${egressId}.mp4`);
 }
 
 scenario("an egress spares another program's files, though its keys may only write", shared, (context) =>
   sparesForeignFiles("drop-box", context),
+);
+scenario("an egress whose keys may only write spares files in a store that ignores conditions", shared, (context) =>
+  sparesForeignFiles("unconditional", context),
 );
 extended("an egress spares another program's files", shared, (context) => sparesForeignFiles("archive", context));
 

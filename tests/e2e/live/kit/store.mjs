@@ -14,6 +14,8 @@ const BUCKET = "lives";
 export class Store {
   /** Says of a conditional write at the endpoint of `denyReadsOf` whether it fails. */
   failsWrite = () => false;
+  /** Says of such a write whether its condition is ignored, as some stores do. */
+  ignoresCondition = () => false;
 
   /** A store that nobody can reach yet. */
   static async plan() {
@@ -53,12 +55,14 @@ export class Store {
     return [...listed.matchAll(/<Key>([^<]*)<\/Key>/g)].map(([, name]) => name).filter((name) => !name.endsWith(".stoa-cluster"));
   }
 
-  /** Returns another endpoint of the store, at which the keys may only write to one bucket. */
-  async denyReadsOf(bucket) {
+  /** Returns another endpoint of the store, at which the keys may only write to these buckets. */
+  async denyReadsOf(...buckets) {
     this.proxy = createServer((asked, answer) => {
       const { method, url, headers } = asked;
-      if (url.startsWith(`/${bucket}/`) && !["PUT", "POST"].includes(method)) return answer.writeHead(403).end();
+      const isDenied = buckets.some((bucket) => url.startsWith(`/${bucket}/`));
+      if (isDenied && !["PUT", "POST"].includes(method)) return answer.writeHead(403).end();
       if (headers["if-none-match"] && this.failsWrite(url)) return answer.writeHead(400).end("<Code>RequestTimeout</Code>");
+      if (this.ignoresCondition(url)) delete headers["if-none-match"];
       const passed = request(this.url + url, { method, headers }, (got) => got.pipe(answer.writeHead(got.statusCode, got.headers)));
       asked.pipe(passed.on("error", () => answer.destroy()));
     });
