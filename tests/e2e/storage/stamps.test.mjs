@@ -14,22 +14,28 @@ import { assertServed, copiesIn, dataOf, form, machines, storeFile, succeeds } f
 const storage = (node) => succeeds(["cluster", "storage", "--url", node.http]);
 const deleteFile = (node, { file }) => ok(node, "DELETE", `/files/${file}`, { token: backendToken() });
 
+/** Plans two machines that keep the files of chat and their recordings in the same folders of a store. */
+function sharing(store) {
+  const s3 = { ENDPOINT: store.url, BUCKET, ACCESS_KEY: "key", SECRET_KEY: "secret", REGION: "us-east-1" };
+  const inFolder = (section, folder) =>
+    Object.entries({ ...s3, FOLDER: folder }).map(([key, value]) => [`STOA_${section}__STORE__${key}`, value]);
+  return machines(2, Object.fromEntries([...inFolder("FILES", "chat"), ...inFolder("LIVE", "calls")]));
+}
+
+/** Asks a node to delete `talk.mp4`, and returns the status. Unlike a file of chat, it is gone with the answer. */
+async function deleteRecording(node) {
+  const authorization = `Bearer ${(await succeeds(["token", "--identity", "me", "--grants", "record"])).trim()}`;
+  return (await fetch(`${node.http}/v1/recordings/talk.mp4`, { method: "DELETE", headers: { authorization } })).status;
+}
+
 scenario(
   "a restored cluster deletes nothing in the bucket, and after its take-over the original does not",
   {},
   async ({ later }) => {
     const store = later(await Seaweed.start());
-    const s3 = { ENDPOINT: store.url, BUCKET, ACCESS_KEY: "key", SECRET_KEY: "secret", REGION: "us-east-1" };
-    const inFolder = (section, folder) =>
-      Object.entries({ ...s3, FOLDER: folder }).map(([key, value]) => [`STOA_${section}__STORE__${key}`, value]);
-    const cluster = later(
-      await machines(2, Object.fromEntries([...inFolder("FILES", "chat"), ...inFolder("LIVE", "calls")])),
-    );
+    const cluster = later(await sharing(store));
     const [original, restored] = cluster.all;
     const has = async (name) => (await store.keys(name)).includes(name);
-    const authorization = `Bearer ${(await succeeds(["token", "--identity", "me", "--grants", "record"])).trim()}`;
-    const deleteRecording = async (node) =>
-      (await fetch(`${node.http}/v1/recordings/talk.mp4`, { method: "DELETE", headers: { authorization } })).status;
 
     await form([original]);
     const [first, second] = [await storeFile(original), await storeFile(original)];
@@ -72,17 +78,19 @@ scenario(
 
 scenario("a clone of a single node deletes nothing in the bucket until it takes over", {}, async ({ later }) => {
   const store = later(await Seaweed.start());
-  const s3 = { ENDPOINT: store.url, BUCKET, ACCESS_KEY: "key", SECRET_KEY: "secret", REGION: "us-east-1" };
-  const env = Object.entries({ ...s3, FOLDER: "chat" }).map(([key, value]) => [`STOA_FILES__STORE__${key}`, value]);
-  const cluster = later(await machines(2, Object.fromEntries(env)));
+  const cluster = later(await sharing(store));
   const [original, clone] = cluster.all;
+  const hasRecording = async () => (await store.keys("calls/")).includes("calls/talk.mp4");
   await form([original]);
   const stored = await storeFile(original);
+  await writeFile(join(dataOf(original), "recordings/talk.mp4"), "a recording");
+  await until("the recording to be uploaded", hasRecording);
   await original.end("SIGTERM");
   await cp(dataOf(original), dataOf(clone), { recursive: true });
 
   await clone.spawn();
   await deleteFile(clone, stored);
+  assert.deepEqual({ status: await deleteRecording(clone), isKept: await hasRecording() }, { status: 409, isKept: true });
   await until("the clone to say so", async () => (await storage(clone)).includes("may be a clone"));
   await original.spawn();
   await assertServed([original], [stored]);
