@@ -192,7 +192,7 @@ extended("after a long outage the call comes back by itself, with its chat and w
   sound(ana);
 });
 
-scenario("a page that finds a newer server reloads itself once, but not over unsent input", shared, async ({ later }) => {
+scenario("a page that finds a newer server reloads itself once, but not over unsent input, a frame or a player", shared, async ({ later }) => {
   const page = await shared.chromium.open("about:blank");
   later({ page, identity: "viewer", close: () => page.close() });
   // The node seems to be of a later release. The test ends the page's long pauses, and lets an hour pass in each.
@@ -223,6 +223,13 @@ scenario("a page that finds a newer server reloads itself once, but not over uns
   assert.equal(await page.evaluate(() => window.lookOften()), false);
 
   await page.keyboard.press("Backspace");
+  await page.evaluate(() => import("/player.js").then(() => {}));
+  for (const name of ["iframe", "stoa-player"]) {
+    const element = await page.evaluateHandle((tag) => document.body.appendChild(document.createElement(tag)), name);
+    assert.equal(await page.evaluate(() => window.lookOften()), false, `it shows <${name}>`);
+    await element.evaluate((shown) => shown.remove());
+  }
+
   await Promise.all([page.waitForNavigation(), page.evaluate(() => void window.lookOften())]);
   await page.waitForFunction(() => window.resume && document.querySelector(".watch"));
   assert.equal(await page.$("#unsent"), null);

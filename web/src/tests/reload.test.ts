@@ -1,6 +1,6 @@
 import { strict as assert } from "node:assert";
 import { test } from "node:test";
-import { isInPlayback } from "../core/reload/page";
+import { isInPlayback, isInUse } from "../core/reload/page";
 import { ANSWERS_NEEDED, ASK_EVERY_MS, CONFIRM_EVERY_MS, isNewer, UpgradeWatcher } from "../core/reload/watcher";
 
 /** A page of 0.6.0 whose nodes answer in turns. `claimed` is its tab's storage. */
@@ -97,4 +97,18 @@ test("a video is in playback from its start to its end, also while it is paused"
     { paused: true, ended: true, currentTime: 9 },
   ];
   assert.deepEqual((states as HTMLMediaElement[]).map(isInPlayback), [false, true, true, false]);
+});
+
+test("a page is in use with an open dialog, with playback, and with a frame or a shadow root, which may hide either", () => {
+  const showing = (element: object) => isInUse({ shadowRoot: null, ...element } as Element);
+
+  assert.equal(showing({ localName: "dialog", open: false }), false);
+  assert.equal(showing({ localName: "details", open: true }), false);
+  assert.equal(showing({ localName: "video", paused: true, currentTime: 0 }), false);
+
+  assert.equal(showing({ localName: "dialog", open: true }), true);
+  assert.equal(showing({ localName: "video", currentTime: 5 }), true);
+  assert.equal(showing({ localName: "audio", currentTime: 5 }), true);
+  assert.equal(showing({ localName: "iframe" }), true, "a frame");
+  assert.equal(showing({ localName: "stoa-player", shadowRoot: {} }), true, "a shadow root");
 });

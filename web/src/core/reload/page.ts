@@ -28,8 +28,7 @@ export function watchForUpgrade(isAtRest: () => boolean): void {
   const isSafe = (): boolean =>
     isAtRest() &&
     Date.now() - activeAt >= AWAY_AFTER_MS &&
-    document.querySelector("dialog[open]") === null &&
-    ![...document.querySelectorAll<HTMLMediaElement>("video, audio")].some(isInPlayback) &&
+    ![...document.querySelectorAll("*")].some(isInUse) &&
     ![...edited].some(hasInput) &&
     !isReloadPostponed();
   const watcher = new UpgradeWatcher({ version, serverVersion, isSafe, claim, reload: () => location.reload() });
@@ -38,6 +37,17 @@ export function watchForUpgrade(isAtRest: () => boolean): void {
   const lookIn = (meanMs: number): void =>
     void setTimeout(() => watcher.look().then(lookIn), meanMs * (0.5 + Math.random()));
   lookIn(ASK_EVERY_MS);
+}
+
+/**
+ * Whether the element is an open dialog or is in playback. A frame or a shadow root always counts, because
+ * the page's queries and listeners miss the players, dialogs and fields in it.
+ */
+export function isInUse(element: Element): boolean {
+  const name = element.localName;
+  if (name === "dialog") return (element as HTMLDialogElement).open;
+  if (name === "video" || name === "audio") return isInPlayback(element as HTMLMediaElement);
+  return name === "iframe" || element.shadowRoot !== null;
 }
 
 /** Whether it plays, or is paused at a position that a reload would lose. */
