@@ -35,7 +35,7 @@ const root = createRoot(document.getElementById("root"));
 probe.open = async ({ url, user, token }) => {
   const client = await openChat({ url, user, tokens: async () => ({ token, device: "page" }) });
   probe.client = client;
-  probe.older = client.older.bind(client);
+  probe.older = (id) => client.conversation(id).shared.older();
   const { older } = TimelineWindow.prototype;
   TimelineWindow.prototype.older = function () {
     return probe.olderMayCome.then(() => older.call(this));
