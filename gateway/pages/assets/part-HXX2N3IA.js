@@ -1,0 +1,1 @@
+import{a as u}from"./part-XQEUPSLG.js";import{a as o,e as s}from"./part-3LRZ77W5.js";function p(){let[i,n]=o(!1),[m,t]=o(),e=s(!1),f=async r=>{e.current||(e.current=!0,n(!0),t(void 0),await r().catch(c=>t(u(c))),e.current=!1,n(!1))};return{isBusy:i,problem:m,run:r=>{f(r)}}}export{p as a};

@@ -1,0 +1,1 @@
+import{a as o}from"./part-7QAIW3T3.js";import{b as n}from"./part-OCTPFBOR.js";import{o as i}from"./part-SFFV7R2P.js";import"./part-PBE4OPS7.js";async function p(r=()=>location.replace("#")){let{enter:m,enterView:s}=await i(import("./part-GK4FMGK3.js")),e=s(m,r),t=e.querySelector("h1");return t!==null&&n(t,o("signInHeading")),e}export{p as signInView};
