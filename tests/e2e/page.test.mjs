@@ -197,12 +197,12 @@ scenario("a page that finds a newer server reloads itself once, but not over uns
   later({ page, identity: "viewer", close: () => page.close() });
   // The node seems to be of a later release. The test ends the page's long pauses, and lets an hour pass in each.
   await page.evaluateOnNewDocument(() => {
-    const { fetch, setTimeout } = window;
+    const { fetch, setTimeout: realTimer } = window;
     const { now } = Date;
     let aheadMs = 0;
     Date.now = () => now() + aheadMs;
     window.fetch = (url, init) => (String(url).endsWith("/version.txt") ? Promise.resolve(new Response("999.0.0")) : fetch(url, init));
-    window.setTimeout = (work, ms) => (ms >= 15_000 && String(work).includes(".look(") ? void (window.resume = work) : setTimeout(work, ms));
+    window.setTimeout = (work, ms) => (ms >= 15_000 && String(work).includes(".look(") ? void (window.resume = work) : realTimer(work, ms));
     window.lookOften = async () => {
       let isLeaving = false;
       navigation.addEventListener("navigate", () => (isLeaving = true));

@@ -19,7 +19,9 @@ export interface TimelineOptions {
   thread?: number | undefined;
   /** It opens at the message with this `seq`. */
   at?: number | undefined;
-  /** Without `at`, the first such view gets the shared window, and a thread opens at a reply to which that has jumped. */
+  /**
+   * Without `at`, the first such view gets the shared window, and a thread opens at a reply to which that has jumped.
+   */
   followsJumps?: boolean;
 }
 
