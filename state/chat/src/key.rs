@@ -342,7 +342,7 @@ pub(crate) fn members_edit(group: &GroupId) -> Row<bool> {
     Key::of(table::MEMBERS_EDIT).text(group.as_str()).row()
 }
 
-/// The version with which a group's members may last have lost a right. It outlasts the group.
+/// A number that rises whenever a right in a group is taken from somebody. It outlasts the group.
 pub(crate) fn rights_version(group: &GroupId) -> Row<u64> {
     Key::of(table::RIGHTS_VERSION).text(group.as_str()).row()
 }

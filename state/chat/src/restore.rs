@@ -1,11 +1,11 @@
 //! The rights that accounts and members have lost between an older backup and a later one.
 
-use alloc::{collections::BTreeSet, vec::Vec};
+use alloc::{collections::BTreeSet, string::String, vec::Vec};
 
 use proto::{
     im::{
         Account, AccountState, ChatEvent, ConversationId, Group, GroupId, Member, Role, UserId,
-        command::{AccountAction, GroupAction},
+        command::{AccountAction, GroupAction, NewMember},
         group::Ban,
     },
     level::{Level, Rule},
@@ -14,11 +14,23 @@ use proto::{
 };
 
 use crate::{
+    community::channels_of,
     group::close,
     key::{self, Key, table},
     session,
     tx::{self, Tx},
 };
+
+/// The members that a group had before a restore closed it, as an import takes them.
+#[derive(Debug)]
+pub struct Roster {
+    /// The group, community or private channel.
+    pub group: GroupId,
+    /// Who is to get it by a transfer, since an import makes no owner. A channel has none.
+    pub owner: Option<UserId>,
+    /// All but deleted accounts. The owner is an ordinary member here.
+    pub members: Vec<NewMember>,
+}
 
 /// Whether a row is an account or its credential.
 #[must_use]
@@ -118,6 +130,45 @@ pub fn doubtful_groups(rows: &dyn View, later: &dyn View, level: Level) -> Vec<G
     let mut groups = lasting_groups(rows);
     groups.retain(|id| !follows_community(rows, id) && is_doubtful(id));
     groups
+}
+
+/// The rosters that closing a group empties: its own, and then those of its private channels.
+#[must_use]
+pub fn rosters(rows: &dyn View, id: &GroupId) -> Vec<Roster> {
+    let mut groups = Vec::from([id.clone()]);
+    groups.extend(channels_of(rows, id).into_iter().filter(|id| !follows_community(rows, id)));
+    groups.into_iter().map(|id| roster(rows, id)).filter(|it| !it.members.is_empty()).collect()
+}
+
+fn roster(rows: &dyn View, group: GroupId) -> Roster {
+    let is_channel = tx::read(rows, &key::channel(&group)).is_some();
+    let prefix = key::of_conversation(table::MEMBER, &ConversationId::Group(group.clone()));
+    let mut members: Vec<(UserId, Member)> =
+        tx::rows(rows, &prefix, usize::MAX, |rest| rest.user());
+    members.retain(|(user, _)| has_account(rows, user));
+
+    let as_imported = |(user, member): (UserId, Member)| {
+        let Member { role, card, joined_at, muted_until, .. } = member;
+        if is_channel {
+            // A channel takes the rest from its community.
+            let card = String::new();
+            return NewMember {
+                user,
+                role: Role::Member,
+                card,
+                joined_at,
+                muted_until: LogTime(0),
+            };
+        }
+        let role = if role == Role::Owner { Role::Member } else { role };
+        NewMember { user, role, card, joined_at, muted_until }
+    };
+    let owner = tx::read(rows, &key::group(&group)).and_then(|group| group.owner);
+    Roster {
+        owner: owner.filter(|owner| !is_channel && has_account(rows, owner)),
+        members: members.into_iter().map(as_imported).collect(),
+        group,
+    }
 }
 
 /// Takes these `users` out of a group, whatever their roles. `None` takes out all, and lets nobody

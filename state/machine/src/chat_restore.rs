@@ -20,9 +20,6 @@ use crate::{
     restore::report,
 };
 
-/// Most users that one line names.
-const NAMED_MAX: usize = 200;
-
 pub(crate) fn repeat_for_accounts(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
     // The accounts of a deleted application rest with it, so that one resume brings all back.
     let applications = ApplicationTable::read(later);
@@ -118,12 +115,14 @@ fn close_doubtful_groups(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<Stri
 
     let mut lines = Vec::new();
     for group in groups {
+        let rosters = restore::rosters(tx, &group);
         let evicted = evict(tx, &group, None);
         if !evicted.is_empty() {
             lines.push(format!(
-                "the group {group} was dismissed, and may have lost members before. It is closed, and you must add those again who belong there: {}",
-                names(&evicted)
+                "the group {group} was dismissed, and somebody may have lost a right in it before. It is closed, and its members are taken out: {}",
+                evicted.len()
             ));
+            tx.closed_groups.extend(rosters);
         }
     }
     lines
@@ -139,11 +138,7 @@ fn evict(tx: &mut Transaction<'_>, group: &GroupId, users: Option<Vec<UserId>>) 
 }
 
 fn names(users: &[UserId]) -> String {
-    let named = Vec::from_iter(users.iter().take(NAMED_MAX).map(UserId::as_str)).join(", ");
-    match users.len().saturating_sub(NAMED_MAX) {
-        0 => named,
-        others => format!("{named} and {others} more"),
-    }
+    Vec::from_iter(users.iter().map(UserId::as_str)).join(", ")
 }
 
 pub(crate) fn repeat_blocks(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {

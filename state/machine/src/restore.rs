@@ -12,8 +12,18 @@ use proto::{
     store::{Batch, Overlay, View},
     time::LogTime,
 };
+pub use state_chat::restore::Roster;
 
 use crate::{Registry, RestoreError, State, Transaction};
+
+/// What [`repeat`] has done.
+#[derive(Debug)]
+pub struct Repeated {
+    /// A sentence about each change.
+    pub changes: Vec<String>,
+    /// The former members of the groups that it has closed, each community before its channels.
+    pub closed_groups: Vec<Roster>,
+}
 
 /// Whether [`repeat`] needs the row of a later backup that has this key.
 #[must_use]
@@ -22,8 +32,7 @@ pub fn needs_row(domains: Registry, key: &[u8]) -> bool {
 }
 
 /// Adds to `batch` the changes that take from `rows` all rights that `later` lacks. `level` is that
-/// of `rows`, `at` lies after both backups, and new links are made of `random`. Returns a sentence
-/// about each change.
+/// of `rows`, `at` lies after both backups, and new links are made of `random`.
 ///
 /// # Errors
 /// The rows are damaged.
@@ -35,11 +44,13 @@ pub fn repeat(
     level: Level,
     random: u128,
     batch: &mut Batch,
-) -> Result<Vec<String>, RestoreError> {
+) -> Result<Repeated, RestoreError> {
     let mut state = Arc::new(State::read(&Overlay { base: rows, batch })?);
     let mut tx = Transaction::new(domains, rows, at, level, &mut state, batch);
     tx.restore_random = random;
-    Ok(domains.iter().flat_map(|domain| (domain.repeat_withdrawals)(&mut tx, later)).collect())
+    let changes =
+        domains.iter().flat_map(|domain| (domain.repeat_withdrawals)(&mut tx, later)).collect();
+    Ok(Repeated { changes, closed_groups: core::mem::take(&mut tx.closed_groups) })
 }
 
 /// The sentence about `count` changes of one kind, unless there are none.

@@ -10,6 +10,7 @@ use proto::{
     store::{Batch, Direction, Overlay, ScanControl, View},
     time::LogTime,
 };
+use state_chat::restore::Roster;
 
 use crate::{Applied, Domain, Registry, State, endings::Provenance};
 
@@ -45,6 +46,8 @@ pub struct Transaction<'a> {
     pub(crate) moving_ingress: Option<IngressId>,
     /// Random bits of a restore. A command has none, since all replicas must apply it alike.
     pub restore_random: u128,
+    /// The former members of the groups that a restore has closed.
+    pub(crate) closed_groups: Vec<Roster>,
     /// The makers behind the request whose command this is, if it may make something lasting.
     pub(crate) provenance: Provenance,
     /// The domain of the log entry, as opposed to those that it calls.
@@ -90,6 +93,7 @@ impl<'a> Transaction<'a> {
             moving_from: None,
             moving_ingress: None,
             restore_random: 0,
+            closed_groups: Vec::new(),
             provenance: Provenance::default(),
             command_tag: None,
             state,

@@ -1,7 +1,7 @@
 // An erasure on real nodes: it outlasts their deaths, and a restore undoes neither it nor a removal.
 
 import { strict as assert } from "node:assert";
-import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 
 import { operatorToken } from "../../harness/call-history.mjs";
@@ -155,14 +155,21 @@ extended(
     const folder = join(cluster.dir, "backup");
     const backUp = () => succeeds(["backup", "--url", old.http, "--to", folder]);
     await form([old]);
-    await enroll(old, ["ada", "eve"]);
+    await enroll(old, ["ada", "bob", "eve"]);
     for (const id of ["board", "club"]) {
-      await ask(old, "POST", "/groups?as=ada", { id, kind: "GROUP_KIND_MEETING", members: ["eve"] });
+      await ask(old, "POST", "/groups?as=ada", { id, kind: "GROUP_KIND_PUBLIC", members: ["eve"] });
+      const bob = { user: "bob", role: "ROLE_ADMIN", card: "Bobby", mutedUntil: Date.now() + 3_600_000 };
+      await ask(old, "POST", `/groups/${id}/members/import`, { members: [bob] });
       await ask(old, "POST", "/messages?as=ada", { conversation: `g:${id}`, content: text("minutes") });
     }
+    const standings = async (node) =>
+      (await ask(node, "GET", "/groups/board/members")).members
+        .map(({ user, role, card, joinedAt, mutedUntil }) => ({ user, role, card, joinedAt, mutedUntil }))
+        .sort((one, other) => one.user.localeCompare(other.user));
     await backUp();
 
     await ask(old, "POST", "/groups/board/members/remove", { users: ["eve"] });
+    const before = await standings(old);
     for (const id of ["board", "club"]) await ask(old, "DELETE", `/groups/${id}`);
     await backUp();
     await old.end();
@@ -179,10 +186,19 @@ extended(
       return JSON.stringify(answer.body).includes("minutes");
     };
     assert.deepEqual([await reads("eve", "club"), await reads("eve", "board")], [true, false]);
-    assert.match(printed, /the group board was dismissed.*: ada, eve$/m);
+    assert.match(printed, /the group board was dismissed.*: 3$/m);
 
-    await ask(restored, "POST", "/groups/board/members", { users: ["ada"] });
-    await ask(restored, "PUT", "/groups/board/owner", { to: "ada" });
-    assert.ok(await reads("ada", "board"));
+    const [, rosters] = printed.match(/the members of the closed groups are in (.*):$/m);
+    assert.equal((await stat(rosters)).mode & 0o077, 0);
+    const read = async (name) => JSON.parse(await readFile(join(rosters, name), "utf8"));
+    for (const { group, owner, files } of await read("groups.json")) {
+      for (const file of files) {
+        const members = (await read(file)).members.filter(({ user }) => user !== "eve");
+        await ask(restored, "POST", `/groups/${group}/members/import`, { members });
+      }
+      await ask(restored, "PUT", `/groups/${group}/owner`, { to: owner });
+    }
+    assert.deepEqual(await standings(restored), before);
+    assert.deepEqual([await reads("bob", "board"), await reads("eve", "board")], [true, false]);
   },
 );

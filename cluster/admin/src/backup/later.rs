@@ -1,6 +1,6 @@
 //! What was erased or withdrawn after a backup, as far as the later backups of its location know.
 
-use std::{fmt::Display, io};
+use std::{fmt::Display, io, path::Path};
 
 use cluster_raft::Restoring;
 use proto::store::{Batch, Memory, View};
@@ -11,7 +11,7 @@ use super::{
     catalog::{Catalog, OwnFile},
     contents::{Source, Stored},
     encoding::Identities,
-    warn,
+    rosters, warn,
 };
 use crate::output::{quantity, say};
 
@@ -60,12 +60,14 @@ impl LaterBackup {
         Ok(None)
     }
 
-    /// Adds to `batch` what repeats its erasures and withdrawals in `rows`, and prints that.
+    /// Adds to `batch` what repeats its erasures and withdrawals in `rows`, and prints that. The
+    /// members of the groups that it closes are written into the folder `data`.
     pub(super) fn repeat(
         &self,
         domains: Registry,
         rows: &dyn View,
         restoring: &Restoring,
+        data: &Path,
         batch: Batch,
     ) -> io::Result<Batch> {
         let erasures = erasures::page(&self.rows, "", None, usize::MAX);
@@ -81,10 +83,25 @@ impl LaterBackup {
 
         let Restoring { level, backed_up_at, now, random } = *restoring;
         let at = now.max(backed_up_at);
-        let changes = restore::repeat(domains, rows, &self.rows, at, level, random, &mut batch)
-            .map_err(|_| io::Error::other("the rows of rooms cannot be read"))?;
+        let restore::Repeated { changes, closed_groups } =
+            restore::repeat(domains, rows, &self.rows, at, level, random, &mut batch)
+                .map_err(|_| io::Error::other("the rows of rooms cannot be read"))?;
         if !changes.is_empty() {
             say_list(&format!("{shown} has revocations, which this restore keeps:"), &changes)?;
+        }
+        if !closed_groups.is_empty() {
+            let folder = rosters::write(data, &closed_groups)?;
+            let heading = format!("the members of the closed groups are in {}:", folder.display());
+            say_list(
+                &heading,
+                &[
+                    format!("{} lists each group with its owner and its files", rosters::INDEX)
+                        .as_str(),
+                    "take out who no longer belongs there, and send each file to POST /v1/groups/{group}/members/import, in that order",
+                    "then transfer each group to its owner, and set its join rule",
+                    "delete the folder afterwards: it holds personal data, which no erasure reaches",
+                ],
+            )?;
         }
         say_list("a restore does not repeat these withdrawals:", NOT_REPEATED)?;
         Ok(batch)

@@ -39,6 +39,7 @@ mod receipt;
 mod restore;
 mod restore_mark;
 mod retention;
+mod rosters;
 mod rows;
 #[cfg(test)]
 mod tests;

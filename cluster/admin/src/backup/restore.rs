@@ -96,7 +96,7 @@ pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
 
     let backup = BufReader::new(File::open(rows.file.path())?);
     let (log, member) = (into.log.clone(), into.member.clone());
-    let Restoration { domains, is_trial, is_locked_out, .. } = into;
+    let Restoration { domains, data, is_trial, is_locked_out, .. } = into;
     let rows_restored = spawn::blocking(move || {
         cluster_raft::restore_amended(backup, &log, node, member, |rows, restoring| {
             if State::read(rows).is_ok_and(|state| is_locked_out(&state)) {
@@ -107,7 +107,7 @@ pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
             let mut batch = callbacks::skip_lost_numbers(rows, restoring.level, restoring.now);
             backups::amend_for_restore(rows, is_trial, &mut batch);
             match &later {
-                Some(later) => later.repeat(domains, rows, &restoring, batch),
+                Some(later) => later.repeat(domains, rows, &restoring, &data, batch),
                 None => Ok(batch),
             }
         })

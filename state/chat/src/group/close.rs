@@ -57,6 +57,7 @@ fn evict_from(tx: &mut Tx<'_>, id: &GroupId, users: &[UserId]) {
             }
         }
         if !left.is_empty() {
+            open.note_withdrawal(tx);
             member::announce_departure(tx, &mut open, left, None);
         }
     }

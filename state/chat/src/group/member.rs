@@ -22,8 +22,8 @@ use proto::{
 
 use super::{GroupContext, Rank, channel, history_start, import, info};
 use crate::{
-    check, conversation, key, member_index, message, mute::is_banned, relation, thread_cursor,
-    tx::Tx,
+    check, community::channels_of, conversation, key, member_index, message, mute::is_banned,
+    relation, thread_cursor, tx::Tx,
 };
 
 /// How many of those who were removed are named in the conversation.
@@ -67,7 +67,6 @@ pub(super) fn announce_departure(
 ) {
     open.head.version += 1;
     open.head.at = tx.at;
-    open.note_rights_version(tx);
     tx.emit(ChatEvent::Left { group: open.id.clone(), users, by });
     import::close(tx, open.id);
 }
@@ -160,9 +159,24 @@ pub(crate) fn remove(
             let tip = SystemMessage::Removed { users, count: done, by: by.clone() };
             message::append_system_message(tx, &open.conversation, &mut open.head, tip);
         }
+        note_removal(tx, open, &removed);
         emit_left(tx, open, removed, by);
     }
     Ok(ChatReply::Members { done, failed })
+}
+
+/// Notes a removal also in the private channels that lose these users by it, since joining the
+/// community again does not bring them back there.
+fn note_removal(tx: &mut Tx<'_>, open: &GroupContext<'_>, users: &[UserId]) {
+    open.note_withdrawal(tx);
+    for id in channels_of(tx, open.id) {
+        if tx.read(&key::channel(&id)).is_some_and(|channel| channel.is_private)
+            && let Ok(channel) = GroupContext::new(tx, open.actor, &id)
+            && users.iter().any(|user| channel.member_of(tx, user).is_ok())
+        {
+            channel.note_withdrawal(tx);
+        }
+    }
 }
 
 /// Leaving just before a removal does not escape its ban. A ban that lasts longer is kept.
@@ -172,12 +186,16 @@ fn ban_if_absent(
     user: &UserId,
     until: Option<LogTime>,
 ) {
-    let end = |until: Option<LogTime>| until.unwrap_or(LogTime(u64::MAX));
-    let banned_until = is_banned(tx, open.id, user).map_or(tx.at, end);
-    if tx.level.has(Rule::BanAfterLeaving) && end(until) > banned_until {
+    if tx.level.has(Rule::BanAfterLeaving) && is_longer_ban(tx, open.id, user, until) {
         // It refuses the members who stay and unknown accounts. The reply lists them already.
         let _ = ban(tx, open, user, until);
     }
+}
+
+/// Whether a ban would keep a user out for longer than they are now.
+fn is_longer_ban(tx: &Tx<'_>, group: &GroupId, user: &UserId, until: Option<LogTime>) -> bool {
+    let end = |until: Option<LogTime>| until.unwrap_or(LogTime(u64::MAX));
+    end(until) > is_banned(tx, group, user).map_or(tx.at, end)
 }
 
 /// Whether the group would have no owner without this member, and must have one.
@@ -201,6 +219,9 @@ pub(crate) fn ban(
     let row = key::ban(open.id, user);
     let is_news = tx.read(&row).is_none_or(|before| before.until != until);
     if is_news {
+        if is_longer_ban(tx, open.id, user, until) {
+            open.note_withdrawal(tx);
+        }
         tx.put(row, &ban);
         open.changed(tx, GroupPart::Bans, Some(user));
     }
@@ -263,6 +284,7 @@ pub(crate) fn set_role(
         open.head.admins += 1;
     } else {
         open.head.admins -= 1;
+        open.note_withdrawal(tx);
     }
     member.role = role;
     tx.put(key::member(&open.conversation, user), &member);
@@ -295,6 +317,9 @@ pub(crate) fn transfer(
         relation::check_blocks(tx, owner, to)?;
     }
     channel::check_new_owner(tx, open.id, to)?;
+    if open.group.owner.is_some() {
+        open.note_withdrawal(tx);
+    }
     set_owner(tx, open, to);
     Ok(ChatReply::Done)
 }
@@ -335,8 +360,11 @@ pub(crate) fn mute(
     until: LogTime,
 ) -> Result<ChatReply, Reject> {
     let left = key::mute(open.id, user);
-    if tx.has(&left) {
+    if let Some(muted_until) = tx.read(&left) {
         open.at_least(Role::Admin)?;
+        if until > muted_until.max(tx.at) {
+            open.note_withdrawal(tx);
+        }
         if until > tx.at {
             tx.put(left, &until);
         } else {
@@ -345,6 +373,9 @@ pub(crate) fn mute(
         return Ok(ChatReply::Done);
     }
     let mut member = open.subordinate(tx, user)?;
+    if until > member.muted_until.max(tx.at) {
+        open.note_withdrawal(tx);
+    }
     if member.muted_until != until {
         member.muted_until = until;
         tx.put(key::member(&open.conversation, user), &member);

@@ -160,9 +160,6 @@ impl<'a> GroupContext<'a> {
     ) {
         self.head.version += 1;
         self.head.at = tx.at;
-        if matches!(part, GroupPart::Info | GroupPart::Members | GroupPart::Bans) {
-            self.note_rights_version(tx);
-        }
         tx.emit(ChatEvent::GroupChanged {
             group: self.id.clone(),
             part,
@@ -172,11 +169,14 @@ impl<'a> GroupContext<'a> {
         });
     }
 
-    /// Notes that the present version may have taken a right from somebody. After a dismissal,
-    /// nothing else tells that to the restore of an older backup.
-    fn note_rights_version(&self, tx: &mut Tx<'_>) {
+    /// Notes that a right was taken from somebody. After a dismissal, nothing else tells that to
+    /// the restore of an older backup, which then empties the group. So leaving does not count.
+    fn note_withdrawal(&self, tx: &mut Tx<'_>) {
         if tx.level.has(Rule::RightsVersion) {
-            tx.put(key::rights_version(self.id), &self.head.version);
+            let row = key::rights_version(self.id);
+            // Not every withdrawal raises the group's version.
+            let version = tx.read(&row).map_or(0, |noted| noted + 1).max(self.head.version);
+            tx.put(row, &version);
         }
     }
 

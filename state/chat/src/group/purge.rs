@@ -199,8 +199,7 @@ fn end_membership(tx: &mut Tx<'_>, user: &UserId, id: &GroupId) {
 /// Takes a member out of a group that goes on with another owner, if it must have one.
 fn retire(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, user: &UserId, mut member: Member) {
     let needs_heir = member.role == Role::Owner && !open.policy.owner_may_leave;
-    let was_ownerless =
-        open.group.owner.is_none() && tx.level.has(Rule::PrivateChannelsNotInherited);
+    let was_ownerless = is_ownerless(tx, open);
     let heir = needs_heir.then(|| next_owner(tx, open, user)).flatten();
     let stays_ownerless =
         was_ownerless || heir.as_ref().is_some_and(|heir| !channel::may_inherit(tx, open, heir));
@@ -215,6 +214,15 @@ fn retire(tx: &mut Tx<'_>, open: &mut GroupContext<'_>, user: &UserId, mut membe
     if needs_owner && open.group.owner.is_none() && open.head.members > 0 {
         info::end(tx, open);
     }
+}
+
+/// Whether a group goes on without an owner. Below [`Rule::PrivateChannelsNotInherited`], only a
+/// restore leaves a group so that needs one, and a channel only with its community.
+fn is_ownerless(tx: &Tx<'_>, open: &GroupContext<'_>) -> bool {
+    let community = community_of(tx, open.id).and_then(|id| tx.read(&key::group(&id)));
+    open.group.owner.is_none()
+        && (tx.level.has(Rule::PrivateChannelsNotInherited)
+            || community.is_none_or(|community| community.owner.is_none()))
 }
 
 /// How many rows [`next_owner`] reads when a user leaves a group, or its community. They count

@@ -41,7 +41,15 @@ use state_streams::stream_bans::{self, StreamBanCommand, StreamBans, Target};
 const RESTORED_AT: LogTime = LogTime(9_000_000);
 
 /// The rows that a restore makes of those of `replica`, if a later backup has the `changes` too.
-fn restored(mut replica: Replica, changes: impl FnOnce(&mut Replica)) -> (Memory, Vec<String>) {
+fn restored(replica: Replica, changes: impl FnOnce(&mut Replica)) -> (Memory, Vec<String>) {
+    let (rows, repeated) = restored_in_full(replica, changes);
+    (rows, repeated.changes)
+}
+
+fn restored_in_full(
+    mut replica: Replica,
+    changes: impl FnOnce(&mut Replica),
+) -> (Memory, restore::Repeated) {
     let mut rows = replica.rows.clone();
     replica.at = LogTime(5_000_000);
     changes(&mut replica);
@@ -57,9 +65,9 @@ fn restored(mut replica: Replica, changes: impl FnOnce(&mut Replica)) -> (Memory
     later.write(needed);
 
     let mut batch = Batch::new();
-    let said = restore::repeat(DOMAINS, &rows, &later, RESTORED_AT, Level::MAX, 7, &mut batch);
+    let repeated = restore::repeat(DOMAINS, &rows, &later, RESTORED_AT, Level::MAX, 7, &mut batch);
     rows.write(batch);
-    (rows, said.unwrap())
+    (rows, repeated.unwrap())
 }
 
 fn user(name: &str) -> UserId {

@@ -5,7 +5,9 @@ use proto::{
         Actor, ChatAction, ChatCommand, ClientKey, ConversationId, GroupKind, Member, Platform,
         Role, SessionId,
         account::RefreshHash,
-        command::{AccountAction, GroupAction, Login, NewChannel, NewGroup, RelationAction},
+        command::{
+            AccountAction, GroupAction, GroupChange, Login, NewChannel, NewGroup, RelationAction,
+        },
         group::GroupInfo,
     },
     level::Level,
@@ -16,7 +18,7 @@ use state_chat::ChatRows;
 use state_machine::{chat::Chat, restore, testing::Replica};
 use state_registry::DOMAINS;
 
-use super::{RESTORED_AT, on_account, restored, user, with_accounts};
+use super::{RESTORED_AT, on_account, restored, restored_in_full, user, with_accounts};
 
 const FAR_OFF: LogTime = LogTime(99_000_000);
 
@@ -69,6 +71,23 @@ fn with_channels() -> Replica {
 
 fn removal(name: &str) -> GroupAction {
     GroupAction::Remove { users: [user(name)].into(), ban_until: None }
+}
+
+fn card(name: &str, card: &str) -> GroupAction {
+    GroupAction::UpdateMember { user: user(name), card: Some(card.into()), custom: [].into() }
+}
+
+/// Does what an operator does with the files of a restore.
+fn refill(replica: &mut Replica, rosters: &[restore::Roster]) {
+    for roster in rosters {
+        let import = GroupAction::Import { members: roster.members.clone() };
+        act_in(replica, roster.group.as_str(), import);
+    }
+    for roster in rosters {
+        if let Some(to) = roster.owner.clone() {
+            act_in(replica, roster.group.as_str(), GroupAction::Transfer { to });
+        }
+    }
 }
 
 /// Dismisses a group, and lets housekeeping forget its members.
@@ -131,9 +150,21 @@ fn removals_bans_demotions_and_mutes_in_a_group_stay() {
 #[test]
 fn a_dismissed_group_in_which_nobody_has_lost_a_right_comes_back_with_its_members() {
     let mut replica = with_team(GroupKind::Public, &["bob", "eve"]);
-    act(&mut replica, None, removal("eve"));
+    act(&mut replica, None, GroupAction::Ban { user: user("eve"), until: None });
+    act(&mut replica, None, GroupAction::Mute { user: user("bob"), until: FAR_OFF });
     let (rows, said) = restored(replica, |replica| {
-        act(replica, None, GroupAction::Invite { users: [user("outsider")].into() });
+        let change = GroupChange { name: Some("Crew".into()), ..GroupChange::default() };
+        for action in [
+            GroupAction::Invite { users: [user("outsider")].into() },
+            GroupAction::Update(change.into()),
+            card("bob", "Bobby"),
+            GroupAction::Unban { user: user("eve") },
+            GroupAction::Mute { user: user("bob"), until: LogTime(0) },
+            GroupAction::SetRole { user: user("bob"), role: Role::Admin },
+        ] {
+            act(replica, None, action);
+        }
+        act(replica, Some("bob"), GroupAction::Leave);
         dismiss(replica, "team");
     });
 
@@ -147,19 +178,34 @@ fn a_group_that_was_dismissed_after_a_withdrawal_comes_back_closed_and_can_be_fi
         removal("eve"),
         GroupAction::Ban { user: user("outsider"), until: None },
         GroupAction::Mute { user: user("eve"), until: FAR_OFF },
+        GroupAction::SetRole { user: user("bob"), role: Role::Member },
         GroupAction::Transfer { to: user("bob") },
     ] {
-        let (rows, said) = restored(with_team(GroupKind::Meeting, &["bob", "eve"]), |replica| {
+        let mut replica = with_team(GroupKind::Meeting, &["bob", "eve"]);
+        act(&mut replica, None, GroupAction::SetRole { user: user("bob"), role: Role::Admin });
+        act(&mut replica, None, card("bob", "Bobby"));
+        act(
+            &mut replica,
+            None,
+            GroupAction::Mute { user: user("eve"), until: LogTime(FAR_OFF.0 - 1) },
+        );
+        let standings = |rows: &Memory| {
+            let standing = |it: Member| (it.role, it.card, it.muted_until);
+            ["ada", "bob", "eve"].map(|name| member(rows, name).map(standing))
+        };
+        let before = standings(&replica.rows);
+
+        let (rows, repeated) = restored_in_full(replica, |replica| {
             act(replica, None, withdrawal);
             dismiss(replica, "team");
         });
         assert!(members(&rows, "team").is_empty());
-        assert!(said.iter().any(|line| line.ends_with("belong there: ada, bob, eve")), "{said:?}");
+        assert!(repeated.changes.iter().any(|line| line.ends_with("out: 3")), "{repeated:?}");
 
         let mut after = replica_of(rows);
         assert!(!joins(&mut after, "eve") && !joins(&mut after, "outsider"));
-        act(&mut after, None, GroupAction::Invite { users: [user("bob")].into() });
-        act(&mut after, None, GroupAction::Transfer { to: user("bob") });
+        refill(&mut after, &repeated.closed_groups);
+        assert_eq!(standings(&after.rows), before);
         assert_eq!(state_chat::check_invariants(&after.rows), Ok(()));
     }
 }
@@ -216,6 +262,55 @@ fn a_removal_from_a_community_or_a_private_channel_outlasts_its_dismissal() {
     act(&mut after, None, GroupAction::Transfer { to: user("bob") });
     assert_eq!(["news", "vault"].map(|group| members(&after.rows, group)), [["bob"]; 2]);
     assert_eq!(state_chat::check_invariants(&after.rows), Ok(()));
+}
+
+#[test]
+fn the_rosters_of_a_closed_community_fill_its_private_channels_too() {
+    let (rows, repeated) = restored_in_full(with_channels(), |replica| {
+        act(replica, None, GroupAction::Ban { user: user("outsider"), until: None });
+        dismiss(replica, "team");
+    });
+
+    let mut after = replica_of(rows);
+    refill(&mut after, &repeated.closed_groups);
+    for group in ["team", "news", "vault"] {
+        assert_eq!(members(&after.rows, group), ["ada", "bob", "eve"], "{group}");
+    }
+    assert_eq!(state_chat::check_invariants(&after.rows), Ok(()));
+}
+
+#[test]
+fn a_dismissed_private_channel_is_closed_by_a_removal_from_its_community_but_not_by_leaving() {
+    for (by, action, kept) in [
+        (None, removal("eve"), &["ada"][..]),
+        (Some("eve"), GroupAction::Leave, &["ada", "bob", "eve"][..]),
+    ] {
+        let (rows, _) = restored(with_channels(), |replica| {
+            act(replica, by, action);
+            act(replica, None, GroupAction::Invite { users: [user("eve")].into() });
+            dismiss(replica, "vault");
+        });
+        assert_eq!(members(&rows, "vault"), kept);
+    }
+}
+
+#[test]
+fn a_closed_group_outlasts_the_deletion_of_an_account_at_the_floor() {
+    for kind in [GroupKind::Public, GroupKind::Community] {
+        let (rows, _) = restored(with_team(kind, &["bob", "eve"]), |replica| {
+            act(replica, None, removal("eve"));
+            dismiss(replica, "team");
+        });
+        let mut after = replica_of(rows);
+        act(&mut after, None, GroupAction::Invite { users: [user("bob"), user("eve")].into() });
+        on_account(&mut after, "eve", AccountAction::Delete);
+        let action = ChatAction::Expire { rows: 500 };
+        let housekeeping = ChatCommand { actor: Actor::Backend { user: None }, action };
+        after.apply_at::<Chat>(Level::FLOOR, &housekeeping).unwrap();
+
+        assert_eq!(members(&after.rows, "team"), ["bob"]);
+        act(&mut after, None, GroupAction::Transfer { to: user("bob") });
+    }
 }
 
 #[test]
