@@ -116,6 +116,9 @@ scenario("a pushed stream is inspected and recorded until the task is ended, and
   const moderator = new LibraryClient(shared.node, await token({ roomRecord: true }, { identity: "moderator" }));
   await moderator.ask("PUT", `/v1/streams/${room}/ban`, {});
   assert.deepEqual(await statuses(), [403, 403], "a ban");
+  const withHead = { kind: "transcode", parameters: { head: [{ asset: asset.id }] } };
+  const [{ fault }] = (await client().task({ input: { asset: cut.id }, steps: [withHead] })).steps;
+  assert.equal(fault.kind, "SourceRefused", "as the head of another asset");
   await moderator.ask("DELETE", `/v1/streams/${room}/ban`);
   assert.deepEqual(await statuses(), [200, 200], "a lifted ban");
 });

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use media_library::Change;
 use media_model::{Fault, FaultKind, publication::PublishWhen, step::Step};
+use proto::error::ErrorCode;
 
 use super::{Attempt, input::Input, keep};
 use crate::{
@@ -51,13 +52,27 @@ impl Ancestry {
         Ok(ancestry)
     }
 
-    /// Refuses to put a withheld asset into the files of another, where viewers would get it.
-    pub(super) fn refuse_withheld(&self) -> Result<(), Fault> {
-        let Some(other) = self.withheld.difference(&self.own).next() else { return Ok(()) };
-        let cause = format!(
-            "{other} is blocked or waits for its review, and cannot be part of another asset"
-        );
-        Err(Fault::new(FaultKind::SourceRefused, cause))
+    /// Refuses to put a withheld or banned asset into the files of another, where viewers would get
+    /// it.
+    pub(super) async fn refuse_withheld(&self, attempt: &Attempt) -> Result<(), Fault> {
+        let refusal = |id: &str, reason: &str| {
+            let cause = format!("{id} {reason}, and cannot be part of another asset");
+            Err(Fault::new(FaultKind::SourceRefused, cause))
+        };
+        if let Some(other) = self.withheld.difference(&self.own).next() {
+            return refusal(other, "is blocked or waits for its review");
+        }
+
+        for other in self.further.difference(&self.own) {
+            let Some(source) = attempt.asset(other).await? else { continue };
+            match attempt.tasks.parts.library.check_stream_ban(&source).await {
+                Err(error) if error.code == ErrorCode::AssetWithheld => {
+                    return refusal(other, "shows a banned stream");
+                }
+                checked => checked?,
+            }
+        }
+        Ok(())
     }
 
     /// Holds, blocks or withholds the assets that `changes` create. Returns a warning for drafts.

@@ -182,7 +182,7 @@ async fn process(
     let assets = further.iter().filter_map(|(_, input)| input.asset.clone()).collect();
     let ancestry = Ancestry::of(attempt, task, (step, &input), assets).await?;
     if step.export().is_none() && !matches!(step.step, Step::Edit(_)) {
-        ancestry.refuse_withheld()?;
+        ancestry.refuse_withheld(attempt).await?;
     }
     let heritage = Heritage::of(attempt, task, (spec, step), (named, &source.info)).await?;
 
