@@ -30,7 +30,7 @@ pub(crate) trait AssetSource: Send + Sync + 'static {
     type Asset: PartialEq + Send + Sync;
 
     /// What viewers get while the source of this job is on air.
-    fn asset_of(job: &Job, now: LogTime) -> Option<Self::Asset>;
+    fn asset_of(&self, job: &Job, now: LogTime) -> Option<Self::Asset>;
 
     /// Whether viewers must no longer get an asset. A log that cannot be read withdraws nothing.
     fn is_withdrawn(&self, asset: &Self::Asset) -> impl Future<Output = bool> + Send;
@@ -102,7 +102,7 @@ impl<S: AssetSource> Follower<S> {
             let stream = StreamName::from(job.id.name.as_str());
             let was_on_air = self.registry.was_on_air(&stream, S::SOURCE, within);
             if was_on_air.unwrap_or(S::IS_ON_AIR_IN_DOUBT)
-                && let Some(asset) = S::asset_of(job, self.log.now())
+                && let Some(asset) = self.source.asset_of(job, self.log.now())
             {
                 let assets = self.aired.entry(stream).or_default();
                 assets.retain(|aired| aired.asset != asset);

@@ -3,14 +3,12 @@
 use std::sync::Arc;
 
 use live_core::failover::Source;
-use media_api::Scope;
 use proto::time::LogTime;
 use state_machine::jobs::{Job, JobKind as _};
 
 use super::{
     job::{FailoverJob, Spec},
-    model::SlateSource,
-    slates::Slates,
+    slates::{ScopedSource, Slates},
 };
 use crate::aired::AssetSource;
 
@@ -19,11 +17,14 @@ impl AssetSource for Arc<Slates> {
     const SOURCE: Source = Source::Slate;
     // Only a switcher plays a slate. Without one, the job says nothing about what viewers get.
     const IS_ON_AIR_IN_DOUBT: bool = false;
-    type Asset = (Scope, SlateSource);
+    type Asset = ScopedSource;
 
-    fn asset_of(job: &Job, _: LogTime) -> Option<Self::Asset> {
-        let Spec { scope, settings } = Spec::of(job)?;
-        Some((scope, settings.slate?))
+    fn asset_of(&self, job: &Job, _: LogTime) -> Option<Self::Asset> {
+        // A slate that the job has replaced plays on until the new one is ready.
+        self.last_supplied(&job.id.name).or_else(|| {
+            let Spec { scope, settings } = Spec::of(job)?;
+            Some((scope, settings.slate?))
+        })
     }
 
     async fn is_withdrawn(&self, (scope, source): &Self::Asset) -> bool {

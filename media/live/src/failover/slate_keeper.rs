@@ -5,10 +5,15 @@ use std::{sync::Arc, time::Duration};
 use futures_util::FutureExt as _;
 use live_core::failover::{Format, Slate, SlateSupply};
 use media_model::{Fault, FaultKind};
+use proto::id::StreamName;
 use tokio::time::{Instant, sleep};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::{job::Spec, model::SlateSource, slates::Slates};
+use super::{
+    job::Spec,
+    model::SlateSource,
+    slates::{ScopedSource, Slates},
+};
 
 /// WebRTC senders change their size often. The slate follows one that has lasted so long.
 const SETTLES_WITHIN: Duration = Duration::from_secs(5);
@@ -17,6 +22,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(30);
 
 /// Has a stream's slate encoded before it is needed.
 pub(super) struct SlateKeeper {
+    stream: StreamName,
     slates: Arc<Slates>,
     /// The format that the stream has, and since when.
     latest: Option<(Format, Instant)>,
@@ -26,6 +32,8 @@ pub(super) struct SlateKeeper {
     making: Option<AbortOnDropHandle<Result<Arc<Slate>, Fault>>>,
     /// The slate; while one of another size is made, the former.
     ready: Option<ReadySlate>,
+    /// The source of the last slate that was ready, which may still be on air.
+    supplied: Option<Arc<ScopedSource>>,
     fault: Option<Fault>,
 }
 
@@ -36,14 +44,16 @@ struct ReadySlate {
 }
 
 impl SlateKeeper {
-    pub(super) const fn new(slates: Arc<Slates>) -> Self {
+    pub(super) const fn new(stream: StreamName, slates: Arc<Slates>) -> Self {
         Self {
+            stream,
             slates,
             latest: None,
             source: None,
             format: None,
             making: None,
             ready: None,
+            supplied: None,
             fault: None,
         }
     }
@@ -106,9 +116,12 @@ impl SlateKeeper {
         if is_fresh && is_resized(self.format, format) { self.format } else { format }
     }
 
-    /// Begins to watch the source of a new slate.
-    fn watch(&self, spec: Option<&Spec>, slate: Arc<Slate>) -> Option<ReadySlate> {
-        let (scope, source) = (spec?.scope.clone(), self.source.clone()?);
+    /// Notes the source of a new slate, and begins to watch it.
+    fn watch(&mut self, spec: Option<&Spec>, slate: Arc<Slate>) -> Option<ReadySlate> {
+        let source = Arc::new((spec?.scope.clone(), self.source.clone()?));
+        self.slates.note_supplied(&self.stream, &source);
+        let (scope, source) = ScopedSource::clone(self.supplied.insert(source));
+
         let slates = Arc::clone(&self.slates);
         let withdrawal = spawn::task(async move { slates.withdrawal(&scope, &source).await });
         Some(ReadySlate { slate, withdrawal: AbortOnDropHandle::new(withdrawal) })

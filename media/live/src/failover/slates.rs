@@ -20,6 +20,7 @@ use media_steps::{SLATE_AUDIO, SLATE_FPS, SLATE_VIDEO};
 use parking_lot::Mutex;
 use proto::{
     error::{ErrorCode, NodeError},
+    id::StreamName,
     media::MediaKind,
 };
 use tokio::{fs, sync::Semaphore, time::sleep};
@@ -46,12 +47,36 @@ pub(super) struct Slates {
     turns: Semaphore,
     /// By blob and format, for as long as a stream uses them.
     held: Mutex<BTreeMap<(String, Format), Weak<Slate>>>,
+    /// By stream: the source of the last slate that its switcher has got.
+    supplied: Mutex<BTreeMap<StreamName, Weak<ScopedSource>>>,
 }
+
+/// The source of a slate, with its library.
+pub(super) type ScopedSource = (Scope, SlateSource);
 
 impl Slates {
     pub(super) fn new(sandbox: Sandbox, library: Library) -> Self {
         metrics::counter!("stoa_live_slate_failures_total").increment(0);
-        Self { sandbox, library, turns: Semaphore::new(ENCODINGS_MAX), held: Mutex::default() }
+        Self {
+            sandbox,
+            library,
+            turns: Semaphore::new(ENCODINGS_MAX),
+            held: Mutex::default(),
+            supplied: Mutex::default(),
+        }
+    }
+
+    /// Notes the source of the slate that a stream's switcher gets, for as long as the caller
+    /// holds it.
+    pub(super) fn note_supplied(&self, stream: &StreamName, source: &Arc<ScopedSource>) {
+        let mut supplied = self.supplied.lock();
+        supplied.retain(|_, source| source.strong_count() > 0);
+        supplied.insert(stream.clone(), Arc::downgrade(source));
+    }
+
+    /// The source of the last slate that a stream's switcher on this node has got.
+    pub(super) fn last_supplied(&self, stream: &str) -> Option<ScopedSource> {
+        self.supplied.lock().get(stream)?.upgrade().map(Arc::unwrap_or_clone)
     }
 
     /// Refuses a source of which no slate can be made. `is_alone`: no other node could make it.

@@ -74,13 +74,13 @@ impl Switching {
         progress.send_replace(resumed.map(waiting));
         Self {
             inputs: Input::ALL.map(|input| InputReader::new(input, &stream)),
+            slate: SlateKeeper::new(stream.clone(), slates),
             stream,
             registry,
             spec,
             progress,
             clock,
             switcher,
-            slate: SlateKeeper::new(slates),
             publisher: None,
             on_air: None,
         }

@@ -22,7 +22,7 @@ impl AssetSource for RerunAssets {
     const IS_ON_AIR_IN_DOUBT: bool = true;
     type Asset = (Scope, String);
 
-    fn asset_of(job: &Job, now: LogTime) -> Option<Self::Asset> {
+    fn asset_of(&self, job: &Job, now: LogTime) -> Option<Self::Asset> {
         let spec = RerunSpec::of(job)?;
         let asset = spec.status(job, now).asset?;
         Some((spec.scope, asset))
