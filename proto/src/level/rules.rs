@@ -148,7 +148,7 @@ rules! {
     7 Chat BlocksReachDevices "A block, and its end, make devices fetch the read marks, reactions and thread counts that it changes.";
     7 Chat DisabledTakesNoMessages "A user's private message to a disabled account is refused.";
     7 Chat ChatEndsWithWaitingRoom "The live chat of a closed room ends when its waiting room is turned off.";
-    7 Chat RightsVersion "A group notes each change of its members' rights beyond its dismissal, so that a restore knows whether it can come back as it was.";
+    7 Chat RightsVersion "A group notes each right that is taken from a member beyond its dismissal, so that a restore knows whether it can come back as it was.";
     7 Access UsageOutlastsDeletion "A deleted application's usage is kept.";
     7 Access LastAdminStays "Operators cannot remove, disable or demote the last admin, even by requests at the same time.";
     7 Chat OidcConfirmations "A person's logins end when the identity provider has failed to confirm them for 12 hours.";
