@@ -107,7 +107,7 @@ impl PendingEntry {
             }
         }
 
-        let body = decisions::are_in_body(action).then(|| BodyCopy::attach(&parts.headers, body));
+        let body = decisions::are_in_body(action).then(|| BodyCopy::attach(parts, body));
         let owner = shortened(&owner).to_owned();
         Self { recorder: Arc::clone(recorder), note, owner, user, body }
     }

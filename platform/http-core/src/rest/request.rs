@@ -8,7 +8,7 @@ use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 
-use super::{body, encode};
+use super::{BodyCopy, body, encode};
 use crate::{
     Error,
     idempotency::{self, Name},
@@ -38,6 +38,7 @@ impl<S: Send + Sync, T: DeserializeOwned + Send> FromRequestParts<S> for PathPar
 /// It is too large, or no JSON object.
 pub async fn object(request: Request) -> Result<(Parts, Map<String, Value>, Bytes), Error> {
     let (parts, body) = request.into_parts();
+    BodyCopy::replace(&parts, Bytes::new());
     let bytes = crate::body::read(body, body::BYTES_MAX)
         .await
         .map_err(|crate::body::TooLarge| Error::TooLarge { limit: body::BYTES_MAX })?;
@@ -47,6 +48,7 @@ pub async fn object(request: Request) -> Result<(Parts, Map<String, Value>, Byte
     }
     let object = body::object(&parts.headers, &bytes)?;
     let text = encode(&object)?;
+    BodyCopy::replace(&parts, text.clone());
     Ok((parts, object, text))
 }
 
