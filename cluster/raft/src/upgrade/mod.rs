@@ -269,6 +269,7 @@ impl Upgrader {
             Ok(())
         });
         let kept = kept.await.map_err(|error| {
+            // Finding: levelBackupFailing.
             tracing::warn!(error, "the feature level stays: its backup failed");
             let megabytes = self.store.disk_bytes().saturating_mul(2).div_ceil(1 << 20);
             format!(

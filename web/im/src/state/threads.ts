@@ -66,7 +66,7 @@ export class Threads {
     return Boolean(this.watched.get(id));
   }
 
-  /** Adds a page of earlier replies to `timeline(root)` while the shared window is open; false when there are no more. */
+  /** Adds a page of earlier replies to `timeline(root)` while the shared window is open; false if there are none. */
   async older(anyId: string, root: number): Promise<boolean> {
     const id = canonicalId(anyId);
     const hasMore = await this.windows.olderReplies(id, root);
