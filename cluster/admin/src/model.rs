@@ -189,12 +189,11 @@ impl Status {
     /// Reads a node's answer to `GET /v1/nodes`.
     ///
     /// # Errors
-    /// It is no status, or that of a cluster whose programs are all below the floor.
+    /// It is no status, or has no `health`, as that of a program below the floor.
     pub(crate) fn parse(answer: &[u8]) -> anyhow::Result<Self> {
         let json: serde_json::Value = serde_json::from_slice(answer)?;
-        let highest = json.pointer("/level/highest").and_then(serde_json::Value::as_u64);
         anyhow::ensure!(
-            highest >= Some(Level::FLOOR.0.into()),
+            json.get("health").is_some(),
             "the node runs a program that is more than one release older than this command. To upgrade it, stop all nodes, install the new program on each, and start them again. Until then, use the commands of its own release"
         );
         Ok(serde_json::from_slice(answer)?)

@@ -360,9 +360,9 @@ fn a_timeout_in_milliseconds_or_of_zero_is_refused() {
 
 #[test]
 fn an_unknown_key_of_an_ice_server_is_named_without_its_value() {
-    let config = load("[[rtc.ice_servers]]\nurls = ['turn:a']\npassword = 'hunter2'").unwrap();
-    let [warning] = &config.warnings()[..] else { panic!("{:?}", config.warnings()) };
-    assert!(warning.contains("rtc.ice_servers.password") && !warning.contains("hunter2"));
+    let error = load("[[rtc.ice_servers]]\nurls = ['turn:a']\npassword = 'hunter2'").unwrap_err();
+    let message = format!("{error:#}");
+    assert!(message.contains("unknown key password") && !message.contains("hunter2"), "{message}");
 }
 
 #[test]

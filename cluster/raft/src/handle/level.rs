@@ -33,7 +33,7 @@ impl ClusterHandle {
     /// What a node below the floor waits for, as a sentence for operators.
     #[must_use]
     pub fn floor_obstacle(&self) -> String {
-        self.shared.upgrader.floor_obstacle(self.leader())
+        self.shared.upgrader.floor_obstacle(self.leader().filter(|_| self.has_leader()))
     }
 
     /// This program's version.
