@@ -98,7 +98,8 @@ def check_agreement(nodes: list[Member]) -> None:
     for node in nodes:
         status = node.ask("GET", "/v1/nodes")
         same("the cluster's id", kept()["cluster"], status["clusterId"])
-        same("the level at which the cluster waits", status["nodes"][0]["levels"]["lowest"], status["level"]["current"])
+        (own,) = (one for one in status["nodes"] if one["node"] == status["node"])
+        same("the level at which the cluster waits", own["levels"]["lowest"], status["level"]["current"])
 
 
 def together(stoa: str, work: Path, notes: list[str]) -> None:
