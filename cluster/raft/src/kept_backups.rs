@@ -1,5 +1,6 @@
-//! Backups that a node writes into its own folder, before a step that leaves no other way back.
-//! `stoa restore` reads them, and the next compaction deletes them.
+//! Backups that a node writes into its own folder, before a step that leaves no
+//! other way back. `stoa restore` reads them, and the next compaction deletes
+//! them.
 
 use std::{
     fs::{self, File},
@@ -11,7 +12,7 @@ use proto::level::Level;
 
 use crate::{
     copy_writer::CopyWriter,
-    file::{Unfinished, rename_durably},
+    file::{Unfinished, free_bytes, rename_durably},
     raft::machine,
     store::{Store, StoreError},
 };
@@ -22,16 +23,41 @@ const OUTVOTED: &str = "outvoted-";
 /// Why a backup is kept.
 #[derive(Clone, Copy)]
 pub(crate) enum Occasion {
-    /// The feature level rises to this one without the waiting time.
+    /// A single node that serves raises its feature level to this one.
     BeforeLevel(Level),
-    /// The rows, which reach to this index, are discarded because most voters have others.
+    /// The level rises to this one from below the floor, where nothing serves.
+    LeavingOldLevel(Level),
+    /// The rows, which reach to this index, are discarded because most voters
+    /// have others.
     Outvoted(u64),
 }
 
-/// Writes the rows, and returns where. It blocks, and fails before it takes the log's room.
+impl Occasion {
+    /// The free bytes without which the backup is not begun.
+    const fn room_needed(self, store_bytes: u64) -> u64 {
+        match self {
+            // A backup has whole keys, so it can be twice the store's size. It stays, and the node
+            // takes new data only while it also has room for a copy of its rows.
+            Self::BeforeLevel(_) | Self::Outvoted(_) => store_bytes.saturating_mul(4),
+            // A node on a full disk still serves what it has, and one below the floor does not.
+            Self::LeavingOldLevel(_) => 0,
+        }
+    }
+}
+
+/// Writes the rows, and returns where. It blocks, and fails before it takes the
+/// log's room.
 pub(crate) fn write(store: &Store, dir: &Path, occasion: Occasion) -> Result<PathBuf, StoreError> {
+    let needed = occasion.room_needed(store.disk_bytes());
+    if free_bytes(dir)? < needed {
+        let message = format!("it needs {} MB of free space", needed.div_ceil(1 << 20));
+        return Err(io::Error::new(io::ErrorKind::StorageFull, message).into());
+    }
+
     let path = dir.join(match occasion {
-        Occasion::BeforeLevel(level) => format!("{BEFORE_LEVEL}{level}.backup"),
+        Occasion::BeforeLevel(level) | Occasion::LeavingOldLevel(level) => {
+            format!("{BEFORE_LEVEL}{level}.backup")
+        }
         Occasion::Outvoted(index) => format!("{OUTVOTED}{index}.backup"),
     });
     let part = Unfinished::new(path.with_extension("part"));

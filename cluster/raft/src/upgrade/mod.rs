@@ -1,10 +1,11 @@
-//! The raise of the cluster's feature level. Every node polls the members, so that it can say what
-//! the next level waits for; the leader writes the entry.
+//! The raise of the cluster's feature level. Every node polls the members, so
+//! that it can say what the next level waits for; the leader writes the entry.
 //!
-//! A level above the floor waits until all members have known it for a day, which leaves time to
-//! go back. Below the floor no node serves, so the first leader writes a backup and raises the
-//! level to the floor at once. A quorum is enough for that, because only programs that know the
-//! floor can link to this one.
+//! A level above the floor waits until all members have known it for a day,
+//! which leaves time to go back. Below the floor no node serves, so the first
+//! leader writes a backup and raises the level to the floor at once. A quorum
+//! is enough for that, because only programs that know the floor can link to
+//! this one.
 
 mod readiness;
 
@@ -165,19 +166,21 @@ impl Upgrader {
 
         if self.readiness.lock().serves_below(leader, self.local.options.floor) {
             return format!(
-                "node {} leads with an older program: run `stoa cluster level raise` there, or upgrade the other nodes",
+                "node {} leads with an older program: run `stoa cluster level raise` there",
                 leader.0
             );
         }
         format!("node {} leads, and {}", leader.0, self.obstacle())
     }
 
-    /// Polls and raises until the cluster is at this program's highest level, and has its id.
+    /// Polls and raises until the cluster is at this program's highest level,
+    /// and has its id.
     pub(crate) async fn run(self: Arc<Self>) {
         let wait = self.local.options.raise_after;
         loop {
             self.poll().await;
-            // The leader that raised the level may have died before its next entry.
+            // The leader that raised the level may have died before its next
+            // entry.
             if self.raft.is_leader() {
                 let _deposed = self.name_cluster().await;
             }
@@ -205,8 +208,9 @@ impl Upgrader {
         blocking(move || Ok(set_hold(&dir, is_held)?)).await.map_err(ChangeError::Refused)
     }
 
-    /// Raises to the level that all members have known for `wait`. It takes the turn of membership
-    /// changes, so that no node joins between the poll and the entry.
+    /// Raises to the level that all members have known for `wait`. It takes the
+    /// turn of membership changes, so that no node joins between the poll
+    /// and the entry.
     pub(crate) async fn raise(&self, wait: Duration) -> Result<(), ChangeError> {
         let _turn = self.membership.turn().await?;
         let hellos = self.poll().await;
@@ -258,23 +262,26 @@ impl Upgrader {
 
     /// Keeps the way back from a raise that has had no waiting time.
     async fn keep_backup(&self, to: Level) -> Result<(), ChangeError> {
-        // A new leader may not have applied all that its predecessor acknowledged.
+        // A new leader may not have applied all that its predecessor
+        // acknowledged.
         let applied = timeout(COMMIT_WITHIN, self.raft.ensure_linearizable(ReadPolicy::ReadIndex));
         applied.await.ok().and_then(Result::ok).ok_or(ChangeError::NoLeader)?;
 
         let (store, dir) = (self.store.clone(), self.local.dir.clone());
+        let occasion = if self.local.is_below_floor() {
+            Occasion::LeavingOldLevel(to)
+        } else {
+            Occasion::BeforeLevel(to)
+        };
         let kept = blocking(move || {
-            let path = kept_backups::write(&store, &dir, Occasion::BeforeLevel(to))?;
+            let path = kept_backups::write(&store, &dir, occasion)?;
             tracing::info!(path = %path.display(), "kept a backup for the previous program");
             Ok(())
         });
         let kept = kept.await.map_err(|error| {
             // Finding: levelBackupFailing.
             tracing::warn!(error, "the feature level stays: its backup failed");
-            let megabytes = self.store.disk_bytes().saturating_mul(2).div_ceil(1 << 20);
-            format!(
-                "the backup before level {to}, which takes up to {megabytes} MB, failed: {error}"
-            )
+            format!("the backup before level {to} failed: {error}")
         });
         BACKUP_FAILING.set("", kept.as_ref().err().map(|why| format!("The level stays: {why}")));
         *self.backup_error.lock() = kept.clone().err();
