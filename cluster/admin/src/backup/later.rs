@@ -1,4 +1,5 @@
-//! What was erased or withdrawn after a backup, as far as the later backups of its location know.
+//! What was erased or withdrawn after a backup, as far as the later backups of
+//! its location know.
 
 use std::{fmt::Display, io, path::Path};
 
@@ -15,7 +16,8 @@ use super::{
 };
 use crate::output::{quantity, say};
 
-/// "Withdrawals after an older backup" in docs/reference/operating.md has the same list.
+/// "Withdrawals after an older backup" in docs/reference/operating.md has the
+/// same list.
 const NOT_REPEATED: &[&str] = &[
     "all that were made after the newest backup",
     "those within an application or account that was deleted later, once you resume or enable it",
@@ -60,8 +62,9 @@ impl LaterBackup {
         Ok(None)
     }
 
-    /// Adds to `batch` what repeats its erasures and withdrawals in `rows`, and prints that. The
-    /// members of the groups that it closes are written into the folder `data`.
+    /// Adds to `batch` what repeats its erasures and withdrawals in `rows`, and
+    /// prints that. The members of the groups that it closes are written
+    /// into the folder `data`.
     pub(super) fn repeat(
         &self,
         domains: Registry,
@@ -97,7 +100,8 @@ impl LaterBackup {
                 &[
                     format!("{} lists each group with its owner and its files", rosters::INDEX)
                         .as_str(),
-                    "take out who no longer belongs there, and send each file to POST /v1/groups/{group}/members/import, in that order",
+                    "they include whoever was removed or banned after this backup, which no backup shows: have each group's owner check its list, because an imported member reads the group again",
+                    "take those out, and send each file to POST /v1/groups/{group}/members/import, in that order",
                     "then transfer each group to its owner, and set its join rule",
                     "delete the folder afterwards: it holds personal data, which no erasure reaches",
                 ],

@@ -1,4 +1,5 @@
-//! The former members of the groups that a restore has closed, as files for their import.
+//! The former members of the groups that a restore has closed, as files for
+//! their import.
 
 use std::{
     fs::{self, DirBuilder, File},
@@ -16,13 +17,17 @@ const FOLDER: &str = "closed-groups";
 /// The file that names each group, its owner and its files.
 pub(super) const INDEX: &str = "groups.json";
 
-/// Writes one file for each request, and the index. Returns their folder, which only its owner can
-/// read. It replaces that of an interrupted restore.
+/// Removes the files of an interrupted restore, which the next one may not
+/// replace.
+pub(super) fn remove(data: &Path) -> io::Result<()> {
+    let folder = data.join(FOLDER);
+    if folder.exists() { fs::remove_dir_all(folder) } else { Ok(()) }
+}
+
+/// Writes one file for each request, and the index. Returns their folder, which
+/// only its owner can read.
 pub(super) fn write(data: &Path, rosters: &[Roster]) -> io::Result<PathBuf> {
     let folder = data.join(FOLDER);
-    if folder.exists() {
-        fs::remove_dir_all(&folder)?;
-    }
     DirBuilder::new().mode(0o700).create(&folder)?;
 
     let mut index = Vec::new();
