@@ -87,10 +87,12 @@ test("a defect is refused by check and by a new node, and is critical on a node 
   assert.equal(status, 3);
 });
 
-test("the configuration of a running node is valid", async (t) => {
+test("the configuration of a running node is valid, and its upgrade steps stand on lines of their own", async (t) => {
   const node = await StoaNode.start();
   t.after(() => node.stop());
-  assert.match(stoa("check", ...node.args.slice(1)).stdout, /is valid/);
+  const { stdout } = stoa("check", ...node.args.slice(1));
+  assert.match(stdout, /is valid/);
+  assert.match(stdout, /steps of the changelog apply:\n\n\d+\. /);
 });
 
 test("links name the address that the operator has given, not a certificate's first name", async () => {
