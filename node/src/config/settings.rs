@@ -138,8 +138,8 @@ pub(crate) struct Config {
     /// The longest time, in seconds, that a stopping node waits for its participants to leave or
     /// to move to another node. In development mode it does not wait.
     pub(crate) drain_s: u64,
-    /// The highest feature level that the node admits to knowing. Lower it by one to test a node as
-    /// if it were the previous release. A lower value is refused.
+    /// The highest feature level that the node admits to knowing. Lower it by one to test a node
+    /// as if it were the previous release. A lower value is refused.
     pub(crate) level_max: Level,
     /// Where it was read from; not a key.
     #[serde(skip)]

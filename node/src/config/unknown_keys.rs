@@ -1,4 +1,5 @@
-//! What was meant by a key that does not exist. No hint is better than a wrong one.
+//! What was meant by a key that does not exist. No hint is better than a wrong
+//! one.
 
 use serde_json::Value;
 
@@ -6,6 +7,8 @@ use super::{environment, layers::ANY_NAME, livekit};
 
 /// The most keys of a section that an error lists.
 const LISTED_MAX: usize = 16;
+/// Where to look for a key that an earlier release had.
+const RENAMED: &str = "the changelog lists renamed keys under \"Removed names\"";
 
 const BUCKETS: &str = "a bucket is [live.store] for recordings, [files.store] for chat's files, and [library.storage.store] for the library";
 const HTTPS: &str = "domain = \"meet.example.org\" turns HTTPS on, and [tls] takes a certificate";
@@ -44,7 +47,8 @@ pub(super) struct UnknownKey<'a> {
 }
 
 impl UnknownKey<'_> {
-    /// The whole error. `variable` is where the key comes from, unless that is the file.
+    /// The whole error. `variable` is where the key comes from, unless that is
+    /// the file.
     pub(super) fn explain(&self, defaults: &Value, variable: Option<&str>) -> String {
         let key = self.beside(self.name);
         let Some(variable) = variable else {
@@ -55,13 +59,14 @@ impl UnknownKey<'_> {
         let meant = in_section(&key, defaults).or_else(|| self.near_sibling());
         let hint = meant.map(|meant| format!("did you mean {}?", environment::variable(&meant)));
         let hint = hint.or_else(|| self.advice()).unwrap_or_else(|| {
-            "give variables that are not for the node another prefix than STOA_".to_owned()
+            format!("{RENAMED}; give variables that are not for the node another prefix than STOA_")
         });
         format!("unknown configuration key {key} (from the variable {variable}); {hint}")
     }
 
     fn hint(&self, defaults: &Value) -> Option<String> {
-        // A misspelling in the right section is likelier than a right name in the wrong one.
+        // A misspelling in the right section is likelier than a right name in
+        // the wrong one.
         let meant = || self.near_sibling().or_else(|| in_other_section(self.name, defaults));
         self.advice().or_else(|| meant().map(|meant| format!("did you mean {meant}?")))
     }
@@ -82,7 +87,7 @@ impl UnknownKey<'_> {
         if (1..=LISTED_MAX).contains(&names.len()) {
             return format!("[{}] has {}", self.sections.join("."), names.join(", "));
         }
-        "the manual lists all keys in docs/reference/keys.md".to_owned()
+        format!("the manual lists all keys in docs/reference/keys.md, and {RENAMED}")
     }
 
     fn beside(&self, name: &str) -> String {
@@ -90,7 +95,8 @@ impl UnknownKey<'_> {
     }
 }
 
-/// The known name that goes on where this one ends, or that differs in few letters.
+/// The known name that goes on where this one ends, or that differs in few
+/// letters.
 pub(super) fn nearest<'k>(name: &str, known: impl Iterator<Item = &'k str>) -> Option<&'k str> {
     let letters = |name: &str| name.to_lowercase().replace(['_', '-'], "");
     let given = letters(name);
@@ -109,7 +115,8 @@ fn names(section: &Value) -> impl Iterator<Item = &str> {
     names.map(String::as_str).filter(|name| *name != ANY_NAME)
 }
 
-/// Where a key belongs that has a right name, unless many sections have that name.
+/// Where a key belongs that has a right name, unless many sections have that
+/// name.
 fn in_other_section(name: &str, defaults: &Value) -> Option<String> {
     if defaults.get(name).is_some_and(|value| !value.is_object()) {
         return Some(format!("{name}, above the first section"));
@@ -122,7 +129,8 @@ fn in_other_section(name: &str, defaults: &Value) -> Option<String> {
     (1..=3).contains(&places.len()).then(|| places.join(" or "))
 }
 
-/// The key that `rtc_shards` was to be: in variables, two underscores follow a section.
+/// The key that `rtc_shards` was to be: in variables, two underscores follow a
+/// section.
 fn in_section(key: &str, defaults: &Value) -> Option<String> {
     defaults.as_object()?.iter().find_map(|(section, keys)| {
         let rest = key.strip_prefix(section)?.strip_prefix('_')?;
