@@ -27,8 +27,8 @@ pub struct SipConfig {
     pub rtp_port_max: u16,
     /// Whether an inbound trunk may have neither `allowed_addresses` nor a good password. Anybody
     /// who reaches the port can then call it. A good password has at least 8 bytes besides
-    /// well-known words such as `password`. It is not the user name, a run such as `12345678`, or a
-    /// repetition such as `00000000`.
+    /// well-known words such as `password`. It is not the user name, a run such as `12345678`, or
+    /// a repetition such as `00000000`.
     pub open_trunks: bool,
     /// Whether outbound trunks, and the addresses that peers name, may be on this machine or on a
     /// private network.

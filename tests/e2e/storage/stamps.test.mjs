@@ -90,7 +90,10 @@ scenario("a clone of a single node deletes nothing in the bucket until it takes 
 
   await clone.spawn();
   await deleteFile(clone, stored);
-  assert.deepEqual({ status: await deleteRecording(clone), isKept: await hasRecording() }, { status: 409, isKept: true });
+  assert.deepEqual(
+    { status: await deleteRecording(clone), isKept: await hasRecording() },
+    { status: 409, isKept: true },
+  );
   await until("the clone to say so", async () => (await storage(clone)).includes("may be a clone"));
   await original.spawn();
   await assertServed([original], [stored]);
