@@ -54,7 +54,7 @@ async function witness(what, eyes, kill) {
 class Recordings {
   static async of(node) {
     const bearer = await token({ roomRecord: true }, { identity: "recorder" });
-    return Object.assign(new Recordings(), { url: `${node.http}/v1/recordings`, headers: { authorization: `Bearer ${bearer}` } });
+    return Object.assign(new Recordings(), { url: `${node.http}/v1`, headers: { authorization: `Bearer ${bearer}` } });
   }
 
   async ask(path, method = "GET") {
@@ -66,13 +66,13 @@ class Recordings {
   /** Tells what is left of a stream's recording: whole files that play from end to end. */
   async tell(stream) {
     const { recordings } = await until("a finished file", async () => {
-      const list = await this.ask(`?prefix=${stream}`);
+      const list = await this.ask(`/recordings?prefix=${stream}`);
       return list.recordings.length > 0 && list;
     });
     for (const { name } of recordings) {
       const header = `Authorization: ${this.headers.authorization}\r\n`;
       const shown = ["-show_entries", "format=duration:stream=codec_name,nb_read_packets", "-count_packets", "-of", "compact=p=0:nk=0"];
-      const { stdout, stderr } = await run("ffprobe", ["-v", "error", "-headers", header, ...shown, `${this.url}/${name}`]);
+      const { stdout, stderr } = await run("ffprobe", ["-v", "error", "-headers", header, ...shown, `${this.url}/recordings/${name}`]);
       console.log(`  recorded: ${stdout.trim().split("\n").join("; ")}${stderr && `; complaints: ${stderr}`}`);
     }
   }
@@ -85,14 +85,14 @@ async function killMixer() {
     await publishClock(clock);
     const { stream, playback } = await goLive(node, ROOM);
     const recordings = await Recordings.of(node);
-    await recordings.ask(`/running/${stream}`, "PUT");
+    await recordings.ask(`/streams/${stream}/recording`, "PUT");
     await witness("the mixer", { RTMP: new Eye(playback.rtmp), "HTTP-FLV": new Eye(playback.flv) }, () => {
       const { stdout } = spawnSync("pgrep", ["-P", `${node.pid}`, "stoa-mixer"], { encoding: "utf8" });
       const mixers = stdout.split("\n").filter(Boolean);
       if (mixers.length !== 1) throw new Error(`${mixers.length} mixers are running`);
       process.kill(Number(mixers[0]), "SIGKILL");
     });
-    await recordings.ask(`/running/${stream}`, "DELETE");
+    await recordings.ask(`/streams/${stream}/recording`, "DELETE");
     await recordings.tell(stream);
     await clock.close();
   } finally {
@@ -108,7 +108,7 @@ async function killNode() {
     await publishClock(clock);
     const { stream, playback } = await goLive(first, ROOM);
     const recordings = await Recordings.of(first);
-    await recordings.ask(`/running/${stream}`, "PUT");
+    await recordings.ask(`/streams/${stream}/recording`, "PUT");
     // As a balancer in front of the nodes would send them.
     const everywhere = (url, port) => cluster.all.map((node) => {
       const there = new URL(url.replace("rtmp:", "http:"));

@@ -33,6 +33,12 @@ async function recordings(node, path = "", request = {}) {
   return fetch(`${node.http}/v1/recordings${path}`, { headers, ...request });
 }
 
+/** Starts or stops the recording of a stream. */
+async function streamRecording(node, stream, request) {
+  const headers = { authorization: await bearer() };
+  return fetch(`${node.http}/v1/streams/${stream}/recording`, { headers, ...request });
+}
+
 const list = async (node, prefix) => (await (await recordings(node, `?prefix=${prefix}`)).json()).recordings;
 
 /** The recordings on a node's disk: those in its folder, and its copies in the store. */
@@ -41,7 +47,7 @@ const onDisk = async (node) => (await readdir(folderOf(node), { recursive: true 
 scenario("screenshots are taken of what an encoder pushes, and back ends are told of each", shared, async ({ room, later }) => {
   const { node, webhooks } = shared;
   const headers = { authorization: await bearer(), "content-type": "application/json" };
-  const record = (screenshots) => recordings(node, `/running/${room}`, { method: "PUT", headers, body: JSON.stringify({ screenshots }) });
+  const record = (screenshots) => streamRecording(node, room, { method: "PUT", headers, body: JSON.stringify({ screenshots }) });
   assert.equal((await record({ everySeconds: 0 })).status, 400);
   assert.equal((await record({ everySeconds: 1 })).status, 201);
   // With frames that are decoded before and shown after others.
@@ -49,7 +55,7 @@ scenario("screenshots are taken of what an encoder pushes, and back ends are tol
   const shot = await hears(webhooks, "screenshot_taken", ({ stream }) => stream === room);
   const [picture] = (await probeRecording(node, shot.name)).streams;
   assert.deepEqual([picture.codec_name, picture.width, picture.height], ["mjpeg", 640, 360]);
-  assert.equal((await recordings(node, `/running/${room}`, { method: "DELETE" })).status, 204);
+  assert.equal((await streamRecording(node, room, { method: "DELETE" })).status, 204);
 });
 
 extended("the end of an egress names all its files, as the public server SDK reads it", shared, async ({ room, later }) => {
@@ -90,7 +96,7 @@ scenario("what is recorded by request goes on after the node was killed, and not
   const node = later(await StoaNode.start({ env: OPEN_STREAMS }));
   node.close = () => node.stop();
   const rtmp = `rtmp://127.0.0.1:${node.base + 11}/live/${room}`;
-  assert.equal((await recordings(node, `/running/${room}`, { method: "PUT" })).status, 201);
+  assert.equal((await streamRecording(node, room, { method: "PUT" })).status, 201);
   const first = later(push(rtmp));
   await growing(folderOf(node), room, 400_000);
   await node.killAndStartAgain();
@@ -101,7 +107,7 @@ scenario("what is recorded by request goes on after the node was killed, and not
   assert.ok(seen.video.length > 50, `${seen.video.length} pictures`);
   later(push(rtmp));
   await growing(folderOf(node), room);
-  assert.equal((await recordings(node, `/running/${room}`, { method: "DELETE" })).status, 204);
+  assert.equal((await streamRecording(node, room, { method: "DELETE" })).status, 204);
   assert.equal((await list(node, room)).length, 2);
 });
 
@@ -157,10 +163,10 @@ scenario("recordings go to an S3 store as soon as it answers, and are had from t
   const store = later(await Store.plan());
   const node = later(await StoaNode.start({ env: OPEN_STREAMS, config: store.config + told(shared.webhooks) }));
   node.close = () => node.stop();
-  await recordings(node, `/running/${room}`, { method: "PUT" });
+  await streamRecording(node, room, { method: "PUT" });
   later(push(`rtmp://127.0.0.1:${node.base + 11}/live/${room}`));
   await growing(folderOf(node), room);
-  await recordings(node, `/running/${room}`, { method: "DELETE" });
+  await streamRecording(node, room, { method: "DELETE" });
   const { name } = await hears(shared.webhooks, "recording_finished", ({ stream }) => stream === room);
   await node.killAndStartAgain();
   assert.equal((await onDisk(node)).filter((path) => !path.startsWith("sums/")).length, 1, "it is kept until it is stored");
@@ -211,14 +217,14 @@ scenario("retention deletes from the bucket what the node has uploaded, and noth
 
 scenario("viewers go back to what was recorded while the live goes on, and after", shared, async ({ room, later }) => {
   const { node } = shared;
-  await recordings(node, `/running/${room}`, { method: "PUT" });
+  await streamRecording(node, room, { method: "PUT" });
   const encoder = later(push(`rtmp://127.0.0.1:${node.base + 11}/live/${room}`));
   await growing(folderOf(node), room, 600_000);
   const url = `${node.http}/live/${room}/recorded/index.m3u8`;
   const during = await (await fetch(url)).text();
   assert.ok(during.includes("EVENT") && !during.includes("ENDLIST"), during);
   await encoder.close();
-  await recordings(node, `/running/${room}`, { method: "DELETE" });
+  await streamRecording(node, room, { method: "DELETE" });
   const seen = await probe(url, 600);
   assert.deepEqual([seen.log, faults(seen.video, 0.06), faults(seen.audio, 0.05)], [[], [], []]);
   assert.ok(seen.video.length > 75, `${seen.video.length} pictures`);
@@ -231,7 +237,7 @@ scenario("a full disk is told, loses nothing that was written, and recording goe
   const folder = join(volume.path, "recordings");
   const node = later(await StoaNode.start({ env: OPEN_STREAMS, config: `${told(shared.webhooks)}[live]\nrecordings = "${folder}"\nreserve_bytes = 0\n` }));
   node.close = () => node.stop();
-  await recordings(node, `/running/${room}`, { method: "PUT" });
+  await streamRecording(node, room, { method: "PUT" });
   later(push(`rtmp://127.0.0.1:${node.base + 11}/live/${room}`, { size: "320x180" }));
   const first = await growing(folder, room, 300_000);
   await volume.fill();
