@@ -114,7 +114,7 @@ pub trait Domain: 'static {
     }
 
     /// The commands that the leader is to submit now: expiries and assignments. They may be applied
-    /// late or twice. Those above the cluster's level, as all are below the floor, are left out.
+    /// late or twice. Each waits until the cluster has its [`Self::level`].
     fn due(_tick: &Tick<'_>) -> Vec<Self::Command> {
         Vec::new()
     }
