@@ -1,5 +1,5 @@
-//! Operator commands for running or stopped nodes: `stoa backup`, `stoa
-//! restore` and `stoa cluster`.
+//! Operator commands for running or stopped nodes: `stoa backup`, `stoa restore` and `stoa
+//! cluster`.
 
 use std::{
     net::{Ipv4Addr, SocketAddr},
@@ -26,8 +26,7 @@ use crate::{
 /// A running node, and the key to it.
 #[derive(Clone, Debug, Args)]
 pub(crate) struct Target {
-    /// The node's HTTP address [default: the configured address and port of
-    /// this machine].
+    /// The node's HTTP address [default: the configured address and port of this machine].
     #[arg(long, env = "STOA_URL")]
     url: Option<String>,
     /// Configuration file with the API keys.
@@ -46,52 +45,46 @@ pub(crate) struct Backup {
     /// Write only the database, without the stored files, to this new file.
     #[arg(required_unless_present_any = ["to", "check", "list", "forget"], conflicts_with_all = ["to", "check"])]
     file: Option<PathBuf>,
-    /// Back up the database and the stored files into this folder, or to
-    /// `s3://BUCKET/PREFIX` in the store of the `AWS_` variables. Only what
-    /// that location lacks is copied.
+    /// Back up the database and the stored files into this folder, or to `s3://BUCKET/PREFIX` in
+    /// the store of the `AWS_` variables. Only what that location lacks is copied.
     #[arg(long, value_name = "LOCATION", conflicts_with = "check")]
     to: Option<PathBuf>,
     #[command(flatten)]
     keep: Keep,
-    /// Let `--keep` also delete the backups of other clusters, such as the
-    /// cluster that this cluster was restored from.
+    /// Let `--keep` also delete the backups of other clusters, such as the cluster that this
+    /// cluster was restored from.
     #[arg(long, requires = "Keep", conflicts_with_all = ["file", "check"])]
     prune_other_clusters: bool,
-    /// Start over in a location that has had backups and is empty now. Without
-    /// it, such a location is taken for a volume that is not mounted, and
-    /// refused.
+    /// Start over in a location that has had backups and is empty now. Without it, such a location
+    /// is taken for a volume that is not mounted, and refused.
     #[arg(long, requires = "to", conflicts_with_all = ["file", "check"])]
     new_location: bool,
     /// Leave out the recordings in the bucket of `live.store`.
     #[arg(long, requires = "to", conflicts_with_all = ["file", "check"])]
     skip_uploaded: bool,
-    /// Leave out the media in those folders of that bucket that no egress is
-    /// known to have used, because it is another program's. Without
-    /// `live.store.folder`, such media fails the backup.
+    /// Leave out the media in those folders of that bucket that no egress is known to have used,
+    /// because it is another program's. Without `live.store.folder`, such media fails the backup.
     #[arg(long, requires = "to", conflicts_with_all = ["file", "check"])]
     skip_other_folders: bool,
-    /// Go on if no leader confirms that the node has every write. The backup is
-    /// then marked, and no older backup is deleted.
+    /// Go on if no leader confirms that the node has every write. The backup is then marked, and
+    /// no older backup is deleted.
     #[arg(long, conflicts_with = "check")]
     without_leader: bool,
     /// Compress the database and the files with zstd.
     #[arg(long, conflicts_with = "check")]
     compress: bool,
-    /// Compress the backup, and encrypt it to this public key of age. Repeat it
-    /// for several keys.
+    /// Compress the backup, and encrypt it to this public key of age. Repeat it for several keys.
     #[arg(long, value_name = "KEY", conflicts_with = "check")]
     encrypt_to: Vec<String>,
-    /// Read a backup, and tell which cluster it is from and whether it is
-    /// complete. This needs no node, but damage is reported to the node's
-    /// health if the node answers.
+    /// Read a backup, and tell which cluster it is from and whether it is complete. This needs no
+    /// node, but damage is reported to the node's health if the node answers.
     #[arg(long, value_name = "BACKUP")]
     check: Option<PathBuf>,
-    /// Also decrypt the backup that is checked, with the secret keys of age in
-    /// this file.
+    /// Also decrypt the backup that is checked, with the secret keys of age in this file.
     #[arg(long, value_name = "FILE", requires = "check", conflicts_with_all = ["file", "to"])]
     identity: Vec<PathBuf>,
-    /// List the backups in this location, which needs no node. Without a
-    /// location, list those that the cluster remembers.
+    /// List the backups in this location, which needs no node. Without a location, list those that
+    /// the cluster remembers.
     #[arg(long, value_name = "LOCATION", num_args = 0..=1, conflicts_with_all = NOT_FOR_LOCATIONS)]
     list: Option<Option<PathBuf>>,
     /// Expect no more backups in this location. The backups that it has stay.
@@ -106,8 +99,8 @@ pub(crate) struct Backup {
 #[derive(Debug, Args)]
 #[group(requires = "to", conflicts_with_all = ["file", "check"])]
 struct Keep {
-    /// After a complete backup, keep this cluster's newest N complete backups,
-    /// and delete those that no `--keep` flag wants.
+    /// After a complete backup, keep this cluster's newest N complete backups, and delete those
+    /// that no `--keep` flag wants.
     #[arg(long = "keep", value_name = "N")]
     last: Option<NonZeroUsize>,
     /// Keep the newest of each of N days.
@@ -140,24 +133,20 @@ const NOT_FOR_LOCATIONS: [&str; 12] = [
 /// `stoa restore`.
 #[derive(Debug, Args)]
 pub(crate) struct Restore {
-    /// A folder or `s3://BUCKET/PREFIX` for its newest backup, or a file with
-    /// only the database.
+    /// A folder or `s3://BUCKET/PREFIX` for its newest backup, or a file with only the database.
     file: PathBuf,
     /// A file with the secret keys of age that open an encrypted backup.
     #[arg(long, value_name = "FILE")]
     identity: Vec<PathBuf>,
-    /// Restore although the backup is incomplete. The files that it lacks are
-    /// lost then.
+    /// Restore although the backup is incomplete. The files that it lacks are lost then.
     #[arg(long)]
     force: bool,
-    /// Mark the data as a test. Its nodes then send no notification, message,
-    /// webhook, stream or call, and change nothing in buckets. Only another
-    /// restore ends that. A configuration with `egress.push_to_targets =
-    /// false` implies it.
+    /// Mark the data as a test. Its nodes then send no notification, message, webhook, stream or
+    /// call, and change nothing in buckets. Only another restore ends that. A configuration with
+    /// `egress.push_to_targets = false` implies it.
     #[arg(long)]
     trial: bool,
-    /// Restore for real, although the configuration has `egress.push_to_targets
-    /// = false`.
+    /// Restore for real, although the configuration has `egress.push_to_targets = false`.
     #[arg(long, conflicts_with = "trial")]
     no_trial: bool,
     /// Data directory of the new node; it must have no state.
@@ -181,8 +170,8 @@ pub(crate) enum Cluster {
         #[command(flatten)]
         target: Target,
     },
-    /// Make the cluster's authority and a certificate for each node, or
-    /// certificates for further nodes.
+    /// Make the cluster's authority and a certificate for each node, or certificates for further
+    /// nodes.
     Init {
         /// Folder of the authority; `node-N` in it is what node N needs.
         #[arg(long, default_value = "stoa-certificates")]
@@ -191,18 +180,17 @@ pub(crate) enum Cluster {
         #[arg(long, value_delimiter = ',', default_value = "1,2,3")]
         nodes: Vec<u16>,
     },
-    /// Show the nodes, the leader, the feature level and what is wrong. Exits
-    /// with 3 if a finding is critical, such as a lost quorum, and with 1
-    /// if the node cannot be asked.
+    /// Show the nodes, the leader, the feature level and what is wrong. Exits with 3 if a finding
+    /// is critical, such as a lost quorum, and with 1 if the node cannot be asked.
     Status {
         #[command(flatten)]
         target: Target,
         #[command(flatten)]
         options: cluster_admin::StatusCommand,
     },
-    /// Make a node that was started with `cluster.join` part of the cluster;
-    /// returns when it has caught up. A node that is part of it already
-    /// gets the new addresses, and a vote unless it is to have none.
+    /// Make a node that was started with `cluster.join` part of the cluster; returns when it has
+    /// caught up. A node that is part of it already gets the new addresses, and a vote unless
+    /// it is to have none.
     Add {
         #[command(flatten)]
         target: Target,
@@ -219,8 +207,7 @@ pub(crate) enum Cluster {
         #[arg(long)]
         learner: bool,
     },
-    /// Take a node out, after the others have copied its files. Its id is not
-    /// to be used again.
+    /// Take a node out, after the others have copied its files. Its id is not to be used again.
     Remove {
         #[command(flatten)]
         target: Target,
@@ -231,52 +218,44 @@ pub(crate) enum Cluster {
         #[arg(long)]
         force: bool,
     },
-    /// Show the stored files, assets and recordings: their copies, and those
-    /// that are lost.
+    /// Show the stored files, assets and recordings: their copies, and those that are lost.
     Storage(Target),
     /// Have every node read all of its files now, and repair damaged files.
     Scrub(Target),
-    /// Have the nodes, one by one, rid their files of what was deleted, and
-    /// give the space back.
+    /// Have the nodes, one by one, rid their files of what was deleted, and give the space back.
     Compact(Target),
-    /// Let this cluster delete in the buckets and folders that are marked as
-    /// those of another cluster.
+    /// Let this cluster delete in the buckets and folders that are marked as those of another
+    /// cluster.
     ///
-    /// Run it after a restore, once the cluster that was backed up is gone for
-    /// good, and after you have moved a single node's data to another disk
-    /// or machine.
+    /// Run it after a restore, once the cluster that was backed up is gone for good, and after you
+    /// have moved a single node's data to another disk or machine.
     TakeOver(Target),
-    /// Set the cluster's time back to the clock, after a wrong clock has taken
-    /// it ahead.
+    /// Set the cluster's time back to the clock, after a wrong clock has taken it ahead.
     ///
-    /// Correct the clock first. What was dated or scheduled meanwhile keeps its
-    /// date.
+    /// Correct the clock first. What was dated or scheduled meanwhile keeps its date.
     ResetTime(Target),
-    /// Give the cluster a new seed, which ends the tokens and links that it has
-    /// signed.
+    /// Give the cluster a new seed, which ends the tokens and links that it has signed.
     ///
     /// Logins stay, and so do the links that applications' keys have asked for.
     RotateSeed {
         #[command(flatten)]
         target: Target,
-        /// If no API key opens the cluster's master key any more: make a new
-        /// one. All stored keys and webhook URLs are lost, and so are
-        /// assets that are encrypted without `library.secret`.
+        /// If no API key opens the cluster's master key any more: make a new one. All stored keys
+        /// and webhook URLs are lost, and so are assets that are encrypted without
+        /// `library.secret`.
         #[arg(long)]
         discard_keys: bool,
     },
     /// Have the node at `--url` hand its leadership to another node.
     Drain(Target),
-    /// Restart the nodes one by one into the program on their disks, the leader
-    /// last.
+    /// Restart the nodes one by one into the program on their disks, the leader last.
     Upgrade {
         #[command(flatten)]
         target: Target,
         #[command(flatten)]
         options: cluster_admin::Upgrade,
     },
-    /// Restart all nodes one by one, the leader last, as after a change of
-    /// settings.
+    /// Restart all nodes one by one, the leader last, as after a change of settings.
     Restart {
         #[command(flatten)]
         target: Target,
@@ -285,8 +264,7 @@ pub(crate) enum Cluster {
     },
     /// Show the jobs and the nodes that run them.
     Jobs(Target),
-    /// Hold or raise the feature level. After a raise, older programs no longer
-    /// run.
+    /// Hold or raise the feature level. After a raise, older programs no longer run.
     #[command(subcommand)]
     Level(Level),
 }
@@ -298,8 +276,8 @@ pub(crate) enum Level {
     Hold {
         #[command(flatten)]
         target: Target,
-        /// Write the hold into this data directory instead of asking a node;
-        /// for use before an upgrade.
+        /// Write the hold into this data directory instead of asking a node; for use before an
+        /// upgrade.
         #[arg(long)]
         data: Option<PathBuf>,
     },
@@ -307,8 +285,8 @@ pub(crate) enum Level {
     Release {
         #[command(flatten)]
         target: Target,
-        /// Remove the hold from this data directory instead of asking a node;
-        /// for a node that does not start because of it.
+        /// Remove the hold from this data directory instead of asking a node; for a node that does
+        /// not start because of it.
         #[arg(long)]
         data: Option<PathBuf>,
     },
@@ -317,12 +295,10 @@ pub(crate) enum Level {
 }
 
 impl Backup {
-    /// Writes a backup of a running cluster, checks one, or lists or forgets
-    /// locations.
+    /// Writes a backup of a running cluster, checks one, or lists or forgets locations.
     ///
     /// # Errors
-    /// The node does not answer or refuses, the disk fails, or the backup is
-    /// not whole.
+    /// The node does not answer or refuses, the disk fails, or the backup is not whole.
     pub(crate) async fn run(&self) -> anyhow::Result<()> {
         if let Some(path) = &self.check {
             let identities = Identities::read(&self.identity)?;
@@ -377,8 +353,7 @@ impl Restore {
     pub(crate) async fn run(&self) -> anyhow::Result<()> {
         let flags = Flags { dev: self.dev, data: self.data.clone(), ..Flags::default() };
         let config = Config::for_node(self.config.as_deref(), flags)?;
-        // Whoever turns off the pushes to targets is testing a backup, so the
-        // rest stays in too.
+        // Whoever turns off the pushes to targets is testing a backup, so the rest stays in too.
         let implies_trial = !config.egress.push_to_targets && !self.trial && !self.no_trial;
         if implies_trial {
             say(

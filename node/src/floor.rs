@@ -1,10 +1,8 @@
-//! The wait for the floor, the lowest feature level at which this program
-//! serves.
+//! The wait for the floor, the lowest feature level at which this program serves.
 //!
-//! Services assume the floor. A node with older data therefore runs only its
-//! log, and answers health checks, until the leader has raised the cluster. A
-//! node without data has nothing old to serve: it starts its services at once,
-//! and stays unready until it has caught up.
+//! Services assume the floor. A node with older data therefore runs only its log, and answers
+//! health checks, until the leader has raised the cluster. A node without data has nothing old to
+//! serve: it starts its services at once, and stays unready until it has caught up.
 
 use std::{net::SocketAddr, time::Duration};
 
@@ -17,8 +15,8 @@ use crate::{failure, systemd};
 
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
-/// Returns when this node has applied the raise to the floor. Until then, it
-/// keeps telling `explain` what it waits for.
+/// Returns when this node has applied the raise to the floor. Until then, it keeps telling
+/// `explain` what it waits for.
 pub(crate) async fn until_reached(cluster: &ClusterHandle, explain: impl Fn(String)) {
     while cluster.is_below_floor() {
         explain(reason(cluster));
@@ -35,8 +33,7 @@ pub(crate) async fn wait_before_serving(
     http: SocketAddr,
 ) -> anyhow::Result<()> {
     let listener = TcpListener::bind(http).await.with_context(|| format!("listening on {http}"))?;
-    // Whoever starts the nodes in turn must get on to the next, which this one
-    // needs for a quorum.
+    // Whoever starts the nodes in turn must get on to the next, which this one needs for a quorum.
     systemd::listening();
 
     let (shown, reasons) = watch::channel(String::new());

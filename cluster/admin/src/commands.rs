@@ -36,8 +36,7 @@ pub async fn level(target: &Client, action: &str) -> anyhow::Result<()> {
     show_level(&target.status().await?)
 }
 
-/// Takes a node out, after the others have copied what it holds; with `force`,
-/// at once.
+/// Takes a node out, after the others have copied what it holds; with `force`, at once.
 ///
 /// # Errors
 /// The node does not answer or refuses.
@@ -86,8 +85,7 @@ pub async fn add(target: &Client, newcomer: &AddNodeRequest) -> anyhow::Result<(
     Ok(())
 }
 
-/// Asks until the new node has caught up: a request ends before a large state
-/// is sent.
+/// Asks until the new node has caught up: a request ends before a large state is sent.
 async fn add_until_caught_up(target: &Client, newcomer: Vec<u8>) -> anyhow::Result<()> {
     loop {
         let asked = target.send(Method::POST, "/v1/nodes", Some(newcomer.clone()), None);
@@ -104,8 +102,7 @@ async fn add_until_caught_up(target: &Client, newcomer: Vec<u8>) -> anyhow::Resu
     }
 }
 
-/// A warning if a node has other API keys: it works, and refuses the back ends
-/// of the others.
+/// A warning if a node has other API keys: it works, and refuses the back ends of the others.
 pub(crate) async fn compare_keys(target: &Client, node: u16, http: &str) -> Option<String> {
     // Its address for clients may be none for this machine.
     if http.is_empty() || target.is_key_known_at(http, None).await? {
@@ -146,8 +143,7 @@ async fn report_join_progress(target: &Client, id: u16) -> Infallible {
     }
 }
 
-/// Makes the cluster's authority if there is none, and a certificate for each
-/// node.
+/// Makes the cluster's authority if there is none, and a certificate for each node.
 ///
 /// # Errors
 /// A node has one already, or the disk fails.

@@ -1,6 +1,5 @@
-//! Backups that a node writes into its own folder, before a step that leaves no
-//! other way back. `stoa restore` reads them, and the next compaction deletes
-//! them.
+//! Backups that a node writes into its own folder, before a step that leaves no other way back.
+//! `stoa restore` reads them, and the next compaction deletes them.
 
 use std::{
     fs::{self, File},
@@ -27,8 +26,7 @@ pub(crate) enum Occasion {
     BeforeLevel(Level),
     /// The level rises to this one from below the floor, where nothing serves.
     LeavingOldLevel(Level),
-    /// The rows, which reach to this index, are discarded because most voters
-    /// have others.
+    /// The rows, which reach to this index, are discarded because most voters have others.
     Outvoted(u64),
 }
 
@@ -45,8 +43,7 @@ impl Occasion {
     }
 }
 
-/// Writes the rows, and returns where. It blocks, and fails before it takes the
-/// log's room.
+/// Writes the rows, and returns where. It blocks, and fails before it takes the log's room.
 pub(crate) fn write(store: &Store, dir: &Path, occasion: Occasion) -> Result<PathBuf, StoreError> {
     let needed = occasion.room_needed(store.disk_bytes());
     if free_bytes(dir)? < needed {

@@ -1,7 +1,7 @@
 //! `stoa check`: of a configuration, or of a running node.
 //!
-//! Codemap: `outside` the steps of a client; `media` its last one;
-//! `upgrade_steps` what an upgrade asks of a configuration.
+//! Codemap: `outside` the steps of a client; `media` its last one; `upgrade_steps` what an
+//! upgrade asks of a configuration.
 
 mod media;
 mod outside;
@@ -22,27 +22,24 @@ use crate::{
 
 /// A container's health check gives up a little later.
 const READY_WITHIN: Duration = Duration::from_secs(4);
-/// A cluster keeps its earlier secrets only from that level on, and its data
-/// may need them.
+/// A cluster keeps its earlier secrets only from that level on, and its data may need them.
 const REPLACE_AFTER_RAISE: &str = "this node would start without those settings; data may be sealed under a secret, so replace one only when the cluster has feature level 7";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Configuration file [default: /etc/stoa/stoa.toml or ./stoa.toml, unless
-    /// the environment has a key].
+    /// Configuration file [default: /etc/stoa/stoa.toml or ./stoa.toml, unless the environment has
+    /// a key].
     #[arg(long, env = "STOA_CONFIG")]
     config: Option<PathBuf>,
-    /// Try the node at this URL as a client would: its name, HTTPS, the API
-    /// key, WebSockets and the media ports. That opens a room for a moment.
-    /// Exits with 1 if no call could connect.
+    /// Try the node at this URL as a client would: its name, HTTPS, the API key, WebSockets and
+    /// the media ports. That opens a room for a moment. Exits with 1 if no call could connect.
     #[arg(long, value_parser = invite::parse_url)]
     url: Option<Url>,
-    /// Ask whether the node or edge on this machine is ready, and exit with 1
-    /// if it is not.
+    /// Ask whether the node or edge on this machine is ready, and exit with 1 if it is not.
     #[arg(long, conflicts_with = "url")]
     ready: bool,
-    /// Check the configuration for a reload, which accepts the refused settings
-    /// that the running node already has.
+    /// Check the configuration for a reload, which accepts the refused settings that the running
+    /// node already has.
     #[arg(long, conflicts_with_all = ["url", "ready"])]
     reload: bool,
     #[command(flatten)]
@@ -60,8 +57,7 @@ impl Args {
             return report_valid(&config);
         }
 
-        // `stoa serve --init` reads its file also beside a key in the
-        // environment.
+        // `stoa serve --init` reads its file also beside a key in the environment.
         let file =
             file.or_else(|| files::usual_file().filter(|usual| self.ready && usual.is_relative()));
         let config = Config::unchecked(file, self.flags)?;
@@ -101,8 +97,7 @@ fn on_this_machine(config: Config) -> anyhow::Result<Config> {
     }
     defects::refuse(&defects, &[])?;
 
-    // Only the cluster knows whether such a key is revoked, an application's,
-    // or its first one.
+    // Only the cluster knows whether such a key is revoked, an application's, or its first one.
     for warning in config.key_files().undeclared_in_new_cluster() {
         writeln!(std::io::stderr(), "warning: {warning}")?;
     }

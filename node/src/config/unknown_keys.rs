@@ -1,5 +1,4 @@
-//! What was meant by a key that does not exist. No hint is better than a wrong
-//! one.
+//! What was meant by a key that does not exist. No hint is better than a wrong one.
 
 use serde_json::Value;
 
@@ -47,8 +46,7 @@ pub(super) struct UnknownKey<'a> {
 }
 
 impl UnknownKey<'_> {
-    /// The whole error. `variable` is where the key comes from, unless that is
-    /// the file.
+    /// The whole error. `variable` is where the key comes from, unless that is the file.
     pub(super) fn explain(&self, defaults: &Value, variable: Option<&str>) -> String {
         let key = self.beside(self.name);
         let Some(variable) = variable else {
@@ -65,8 +63,7 @@ impl UnknownKey<'_> {
     }
 
     fn hint(&self, defaults: &Value) -> Option<String> {
-        // A misspelling in the right section is likelier than a right name in
-        // the wrong one.
+        // A misspelling in the right section is likelier than a right name in the wrong one.
         let meant = || self.near_sibling().or_else(|| in_other_section(self.name, defaults));
         self.advice().or_else(|| meant().map(|meant| format!("did you mean {meant}?")))
     }
@@ -95,8 +92,7 @@ impl UnknownKey<'_> {
     }
 }
 
-/// The known name that goes on where this one ends, or that differs in few
-/// letters.
+/// The known name that goes on where this one ends, or that differs in few letters.
 pub(super) fn nearest<'k>(name: &str, known: impl Iterator<Item = &'k str>) -> Option<&'k str> {
     let letters = |name: &str| name.to_lowercase().replace(['_', '-'], "");
     let given = letters(name);
@@ -115,8 +111,7 @@ fn names(section: &Value) -> impl Iterator<Item = &str> {
     names.map(String::as_str).filter(|name| *name != ANY_NAME)
 }
 
-/// Where a key belongs that has a right name, unless many sections have that
-/// name.
+/// Where a key belongs that has a right name, unless many sections have that name.
 fn in_other_section(name: &str, defaults: &Value) -> Option<String> {
     if defaults.get(name).is_some_and(|value| !value.is_object()) {
         return Some(format!("{name}, above the first section"));
@@ -129,8 +124,7 @@ fn in_other_section(name: &str, defaults: &Value) -> Option<String> {
     (1..=3).contains(&places.len()).then(|| places.join(" or "))
 }
 
-/// The key that `rtc_shards` was to be: in variables, two underscores follow a
-/// section.
+/// The key that `rtc_shards` was to be: in variables, two underscores follow a section.
 fn in_section(key: &str, defaults: &Value) -> Option<String> {
     defaults.as_object()?.iter().find_map(|(section, keys)| {
         let rest = key.strip_prefix(section)?.strip_prefix('_')?;

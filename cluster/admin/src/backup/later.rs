@@ -1,5 +1,4 @@
-//! What was erased or withdrawn after a backup, as far as the later backups of
-//! its location know.
+//! What was erased or withdrawn after a backup, as far as the later backups of its location know.
 
 use std::{fmt::Display, io, path::Path};
 
@@ -16,8 +15,7 @@ use super::{
 };
 use crate::output::{quantity, say};
 
-/// "Withdrawals after an older backup" in docs/reference/operating.md has the
-/// same list.
+/// "Withdrawals after an older backup" in docs/reference/operating.md has the same list.
 const NOT_REPEATED: &[&str] = &[
     "all that were made after the newest backup",
     "those within an application or account that was deleted later, once you resume or enable it",
@@ -62,9 +60,8 @@ impl LaterBackup {
         Ok(None)
     }
 
-    /// Adds to `batch` what repeats its erasures and withdrawals in `rows`, and
-    /// prints that. The members of the groups that it closes are written
-    /// into the folder `data`.
+    /// Adds to `batch` what repeats its erasures and withdrawals in `rows`, and prints that. The
+    /// members of the groups that it closes are written into the folder `data`.
     pub(super) fn repeat(
         &self,
         domains: Registry,

@@ -1,8 +1,7 @@
 //! Making the data of a new node from a backup.
 //!
-//! The objects go into the node's folders and buckets. Their rows still list
-//! the old nodes; the new node lists itself when it starts, and nodes that join
-//! get their copies from it.
+//! The objects go into the node's folders and buckets. Their rows still list the old nodes; the new
+//! node lists itself when it starts, and nodes that join get their copies from it.
 
 use std::{
     collections::BTreeSet,
@@ -40,8 +39,7 @@ const LOCKED_OUT: &str = "none of the configured API keys opens this backup's ma
 
 /// The node that a backup becomes.
 pub struct Restoration {
-    /// Its domains, which repeat the erasures and revocations that came after
-    /// the backup.
+    /// Its domains, which repeat the erasures and revocations that came after the backup.
     pub domains: Registry,
     /// Its data folder.
     pub data: PathBuf,
@@ -61,22 +59,18 @@ pub struct Restoration {
     pub is_locked_out: Box<dyn FnOnce(&State) -> bool + Send + Sync>,
     /// Whether to go on although the backup is not whole.
     pub is_forced: bool,
-    /// Whether its cluster is to reach nobody outside, and to leave the
-    /// original's buckets alone.
+    /// Whether its cluster is to reach nobody outside, and to leave the original's buckets alone.
     pub is_trial: bool,
 }
 
-/// Restores the newest backup of a location, an older one by its file of rows,
-/// or a file of rows alone. No node starts from the folder until that has
-/// finished, and it can be repeated.
+/// Restores the newest backup of a location, an older one by its file of rows, or a file of rows
+/// alone. No node starts from the folder until that has finished, and it can be repeated.
 ///
 /// # Errors
-/// The node has data, the backup is not whole, or a disk or bucket does not
-/// take it.
+/// The node has data, the backup is not whole, or a disk or bucket does not take it.
 pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
     let source = Source::find(given, &into.identities).await?;
-    // The node would take the backup's files for its own, and delete those that
-    // it does not need.
+    // The node would take the backup's files for its own, and delete those that it does not need.
     for collection in Collection::ALL {
         let folder = &into.store.volume(collection).folder;
         ensure!(
@@ -134,8 +128,7 @@ pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
     say(&format!("{} is restored as node {}; start it", into.log.display(), node.0))
 }
 
-/// Reads the rows and lists before anything is written. A file of rows alone
-/// has no reader.
+/// Reads the rows and lists before anything is written. A file of rows alone has no reader.
 async fn open(source: Source, into: &Restoration) -> anyhow::Result<(Contents, Option<Reader>)> {
     let stored = match source {
         Source::Stored(stored) => stored,
@@ -162,9 +155,8 @@ fn has_entries(folder: &Path) -> bool {
     folder.read_dir().is_ok_and(|mut entries| entries.next().is_some())
 }
 
-/// A restore that was interrupted at its very end has left whole rows. They are
-/// not deleted, since an older program, which does not know the mark, may have
-/// served from the folder.
+/// A restore that was interrupted at its very end has left whole rows. They are not deleted, since
+/// an older program, which does not know the mark, may have served from the folder.
 fn set_rows_aside(log: &Path) -> anyhow::Result<()> {
     if has_entries(log) {
         let aside = log.with_added_extension("set-aside");
@@ -204,10 +196,9 @@ async fn restore_files(
     say(&format!("{inventory}{} are restored{but_for}", uploaded.as_clause()))
 }
 
-/// The folders in buckets that a trial leaves alone, because a cluster uses
-/// them. It would bring back there what was deleted or erased since the backup.
-/// Also returns a line for each file that the trial would miss in a folder that
-/// is not its original's.
+/// The folders in buckets that a trial leaves alone, because a cluster uses them. It would bring
+/// back there what was deleted or erased since the backup. Also returns a line for each file that
+/// the trial would miss in a folder that is not its original's.
 async fn spared_buckets(
     contents: &Contents,
     into: &Restoration,
@@ -247,8 +238,8 @@ async fn spared_buckets(
     Ok((spared, faults))
 }
 
-/// Returns a line for each file of the backup that belongs into the bucket's
-/// folder at `location`, and is not there.
+/// Returns a line for each file of the backup that belongs into the bucket's folder at `location`,
+/// and is not there.
 async fn missing_in(
     location: &str,
     contents: &Contents,
@@ -304,8 +295,7 @@ async fn restore_objects(
             }
             (Place::Bucket, Some(bucket)) if spared.contains(&bucket.location("")) => continue,
             (Place::Bucket, Some(bucket)) => {
-                // An object never changes, so a file of another size is
-                // damaged.
+                // An object never changes, so a file of another size is damaged.
                 match bucket.presence(&key).await.with_context(|| format!("restoring {name}"))? {
                     Presence::Present(bytes) if bytes == part.bytes => continue,
                     presence => to_bucket(reader, &file, bucket, &key, presence).await,
@@ -355,9 +345,8 @@ async fn to_disk(
     Ok(verdict)
 }
 
-/// Uploads a file of the backup as `name`, if it is sound. `presence` is what
-/// the bucket shows there. A file that it hides is never replaced, since it may
-/// be newer.
+/// Uploads a file of the backup as `name`, if it is sound. `presence` is what the bucket shows
+/// there. A file that it hides is never replaced, since it may be newer.
 pub(super) async fn to_bucket(
     reader: &Reader,
     file: &SharedFile,

@@ -1,5 +1,4 @@
-//! The former members of the groups that a restore has closed, as files for
-//! their import.
+//! The former members of the groups that a restore has closed, as files for their import.
 
 use std::{
     fs::{self, DirBuilder, File},
@@ -17,15 +16,14 @@ const FOLDER: &str = "closed-groups";
 /// The file that names each group, its owner and its files.
 pub(super) const INDEX: &str = "groups.json";
 
-/// Removes the files of an interrupted restore, which the next one may not
-/// replace.
+/// Removes the files of an interrupted restore, which the next one may not replace.
 pub(super) fn remove(data: &Path) -> io::Result<()> {
     let folder = data.join(FOLDER);
     if folder.exists() { fs::remove_dir_all(folder) } else { Ok(()) }
 }
 
-/// Writes one file for each request, and the index. Returns their folder, which
-/// only its owner can read.
+/// Writes one file for each request, and the index. Returns their folder, which only its owner can
+/// read.
 pub(super) fn write(data: &Path, rosters: &[Roster]) -> io::Result<PathBuf> {
     let folder = data.join(FOLDER);
     DirBuilder::new().mode(0o700).create(&folder)?;

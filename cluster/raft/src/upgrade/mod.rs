@@ -1,11 +1,10 @@
-//! The raise of the cluster's feature level. Every node polls the members, so
-//! that it can say what the next level waits for; the leader writes the entry.
+//! The raise of the cluster's feature level. Every node polls the members, so that it can say what
+//! the next level waits for; the leader writes the entry.
 //!
-//! A level above the floor waits until all members have known it for a day,
-//! which leaves time to go back. Below the floor no node serves, so the first
-//! leader writes a backup and raises the level to the floor at once. A quorum
-//! is enough for that, because only programs that know the floor can link to
-//! this one.
+//! A level above the floor waits until all members have known it for a day, which leaves time to
+//! go back. Below the floor no node serves, so the first leader writes a backup and raises the
+//! level to the floor at once. A quorum is enough for that, because only programs that know the
+//! floor can link to this one.
 
 mod readiness;
 
@@ -173,14 +172,12 @@ impl Upgrader {
         format!("node {} leads, and {}", leader.0, self.obstacle())
     }
 
-    /// Polls and raises until the cluster is at this program's highest level,
-    /// and has its id.
+    /// Polls and raises until the cluster is at this program's highest level, and has its id.
     pub(crate) async fn run(self: Arc<Self>) {
         let wait = self.local.options.raise_after;
         loop {
             self.poll().await;
-            // The leader that raised the level may have died before its next
-            // entry.
+            // The leader that raised the level may have died before its next entry.
             if self.raft.is_leader() {
                 let _deposed = self.name_cluster().await;
             }
@@ -208,9 +205,8 @@ impl Upgrader {
         blocking(move || Ok(set_hold(&dir, is_held)?)).await.map_err(ChangeError::Refused)
     }
 
-    /// Raises to the level that all members have known for `wait`. It takes the
-    /// turn of membership changes, so that no node joins between the poll
-    /// and the entry.
+    /// Raises to the level that all members have known for `wait`. It takes the turn of membership
+    /// changes, so that no node joins between the poll and the entry.
     pub(crate) async fn raise(&self, wait: Duration) -> Result<(), ChangeError> {
         let _turn = self.membership.turn().await?;
         let hellos = self.poll().await;
@@ -262,8 +258,7 @@ impl Upgrader {
 
     /// Keeps the way back from a raise that has had no waiting time.
     async fn keep_backup(&self, to: Level) -> Result<(), ChangeError> {
-        // A new leader may not have applied all that its predecessor
-        // acknowledged.
+        // A new leader may not have applied all that its predecessor acknowledged.
         let applied = timeout(COMMIT_WITHIN, self.raft.ensure_linearizable(ReadPolicy::ReadIndex));
         applied.await.ok().and_then(Result::ok).ok_or(ChangeError::NoLeader)?;
 
