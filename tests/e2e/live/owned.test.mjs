@@ -46,6 +46,7 @@ scenario("the URLs of a replay and of a shared recording end with their links", 
   const { ask, stream, path } = owned;
   assert.equal(await later(push(`${stream.server}/${stream.streamKey}`, { ...SMALL, seconds: 3 })).ended, 0);
   const recording = await finishRecording(owned);
+  const recordedAtS = Math.floor(Date.now() / 1000);
   const linkPath = `/owned-recordings/${recording.id}/link`;
 
   const link = await ask("PUT", linkPath, { download: true });
@@ -74,6 +75,8 @@ scenario("the URLs of a replay and of a shared recording end with their links", 
   assert.deepEqual([(await open("stream", stream)).replays, await statusOf(playlistOf(replay.player))], [[], 409]);
   await library.ask("PUT", publication);
 
+  // A link is dated in whole seconds, and opens a broadcast that ended within its second.
+  await until("a later second than the broadcast's last", () => Math.floor(Date.now() / 1000) > recordedAtS);
   const relinked = await ask("POST", `${path}/link`);
   assert.equal(await statusOf(playlistOf(replay.player)), 403);
 
