@@ -3,7 +3,7 @@
 use std::error::Error;
 
 const FILE: &str = "stoa/im/v1/im.proto";
-const FOLDER: &str = "../im/schema";
+const FOLDER: &str = "../proto/schema";
 const PACKAGE: &str = ".stoa.im.v1";
 
 fn main() -> Result<(), Box<dyn Error>> {

@@ -1,4 +1,4 @@
-// The build of the pages. `node build.mjs` updates gateway/pages/ and manual/bundle/, which are committed; `--check`
+// The build of the pages. `node build.mjs` updates node/gateway/pages/ and node/manual/bundle/, which are committed; `--check`
 // fails if that would change them. `--tests` bundles the unit tests into build/tests/; `--harness` builds the tile
 // harness, a page for looking at layouts, into build/harness/.
 import { createHash } from "node:crypto";
@@ -85,12 +85,12 @@ if (process.argv.includes("--tests")) {
   await buildPages("build/harness", [{ ...PAGE, entry: "src/harness.ts" }], false);
 } else {
   const outputs = await buildPages(BUILT, [PAGE, CONSOLE, WATCH, EMBED, FRAME, REFERENCE], true);
-  const wanted = withBrotli(await readAll(join(here, BUILT)), await readAll(join(here, "../gateway/pages")));
+  const wanted = withBrotli(await readAll(join(here, BUILT)), await readAll(join(here, "../node/gateway/pages")));
   checkBudgets(outputs, wanted);
   await checkBrowsers(here, outputs);
 
-  await update("gateway/pages", wanted);
-  await update("manual/bundle", await buildManualSearch());
+  await update("node/gateway/pages", wanted);
+  await update("node/manual/bundle", await buildManualSearch());
 }
 
 /** Makes a committed folder hold the `wanted` files, or with `--check` fails unless it does. */

@@ -239,7 +239,7 @@ scenario("a page that finds a newer server reloads itself once, but not over uns
 scenario("pages come compressed to browsers that take it", shared, async () => {
   const get = (path, codings) => fetch(`${shared.node.http}${path}`, { headers: { "accept-encoding": codings } });
   const script = /src="([^"]+\.js)"/.exec(await (await get("/", "identity")).text())[1];
-  const built = await readFile(new URL(`../../gateway/pages/${script}`, import.meta.url), "utf8");
+  const built = await readFile(new URL(`../../node/gateway/pages/${script}`, import.meta.url), "utf8");
   const tags = new Set();
   for (const [codings, coding] of [["identity", null], ["gzip", "gzip"], ["gzip, deflate, br", "br"]]) {
     const answer = await get(`/${script}`, codings);

@@ -108,7 +108,7 @@ scenario(
   async ({ later }) => {
     const page = await openReference(later);
     const links = await page.$$eval("#proto-files a", (anchors) => anchors.map(({ href }) => href));
-    const paths = readdirSync(join(ROOT, "im/schema/stoa/im/v1"))
+    const paths = readdirSync(join(ROOT, "proto/schema/stoa/im/v1"))
       .sort()
       .map((name) => `stoa/im/v1/${name}`);
     assert.deepEqual(
@@ -259,7 +259,7 @@ scenario("the manual's search answers ordinary questions within three results", 
     const pages = best.map(({ entry }) => entry.href.split(".html")[0]);
     return pages.some((page) => answers.includes(page)) ? [] : [`${question}: ${pages.join(", ")}`];
   });
-  assert.deepEqual(missed, [], "give the page a heading in these words, or add them to manual/synonyms.txt");
+  assert.deepEqual(missed, [], "give the page a heading in these words, or add them to node/manual/synonyms.txt");
 });
 
 /** Runs `stoa check` on a file with this text. */

@@ -73,7 +73,7 @@ async function routes() {
 
 /** The server API has one route, and finds its methods by `match`. */
 function twirpRoutes() {
-  const folder = join(ROOT, "gateway/src/livekit/twirp");
+  const folder = join(ROOT, "node/gateway/src/livekit/twirp");
   const sources = { RoomService: "room.rs", Egress: "egress/mod.rs", Ingress: "ingress/mod.rs", AgentDispatchService: "agent_dispatch.rs", SIP: "sip.rs" };
   const dispatches = (file) => file.endsWith(".rs") && readFileSync(join(folder, file), "utf8").includes("match method {");
   assert.deepEqual(readdirSync(folder, { recursive: true }).filter(dispatches).sort(), Object.values(sources).sort());

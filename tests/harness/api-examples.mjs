@@ -1,4 +1,4 @@
-// Runs the examples of the API reference. gateway/src/rest/openapi/examples.rs explains their file.
+// Runs the examples of the API reference. node/gateway/src/rest/openapi/examples.rs explains their file.
 
 import { strict as assert } from "node:assert";
 import { once } from "node:events";
@@ -12,7 +12,7 @@ import { ROOT, StoaNode } from "./node.mjs";
 import { SMS_SECRET, smsEnv } from "./sms.mjs";
 import { until } from "./wait.mjs";
 
-const EXAMPLES = "gateway/src/rest/openapi/examples.json";
+const EXAMPLES = "node/gateway/src/rest/openapi/examples.json";
 /** The server from which an example pulls a stream. */
 const PULLED_SERVER = "https://tv.example.net";
 

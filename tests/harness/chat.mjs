@@ -12,7 +12,7 @@ import WebSocket from "ws";
 import { KEY, ROOT, SECRET } from "./node.mjs";
 import { protocolTimer, until, within } from "./wait.mjs";
 
-const SCHEMA = join(ROOT, "im/schema");
+const SCHEMA = join(ROOT, "proto/schema");
 const ACK_EVERY_PUSHES = 50;
 const ACK_EVERY_MS = 2_000;
 const GAP_MS = 300;

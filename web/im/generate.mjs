@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 
 import protobuf from "protobufjs";
 
-const SCHEMA = fileURLToPath(new URL("../../im/schema/", import.meta.url));
+const SCHEMA = fileURLToPath(new URL("../../proto/schema/", import.meta.url));
 const OUT = fileURLToPath(new URL("src/schema/", import.meta.url));
 const FILES = ["gifts", "model", "request", "im", "files", "push", "reports"];
 /** The types that the client uses. What they refer to is written too. */

@@ -11,16 +11,16 @@ use crate::{
 };
 
 /// Where instrumented builds and found inputs live; ignored by git.
-const TARGET: &str = "fuzz/target";
+const TARGET: &str = "tests/fuzz/target";
 
 /// What makes a build report which edges an input took.
 const COVERAGE: &str = "--cfg fuzzing -Cdebug-assertions=on -Ccodegen-units=1 -Cpasses=sancov-module \
     -Cllvm-args=-sanitizer-coverage-level=4 -Cllvm-args=-sanitizer-coverage-inline-8bit-counters \
     -Cllvm-args=-sanitizer-coverage-pc-table -Cllvm-args=-sanitizer-coverage-trace-compares";
 
-/// Searches for `seconds`; an input that breaks the target is kept in fuzz/artifacts.
+/// Searches for `seconds`; an input that breaks the target is kept in tests/fuzz/artifacts.
 pub(crate) fn fuzz(target: &str, seconds: u32) -> Result<()> {
-    let corpus = at("fuzz/corpus").join(target);
+    let corpus = at("tests/fuzz/corpus").join(target);
     if !corpus.is_dir() {
         bail!("there is no corpus {}", corpus.display());
     }
@@ -32,7 +32,7 @@ pub(crate) fn fuzz(target: &str, seconds: u32) -> Result<()> {
     build.args(["--target", host, "--target-dir", TARGET]).env("RUSTFLAGS", COVERAGE);
     run(&mut build)?;
     let found = at(TARGET).join("corpus").join(target);
-    let artifacts = at("fuzz/artifacts").join(target);
+    let artifacts = at("tests/fuzz/artifacts").join(target);
     for folder in [&found, &artifacts] {
         fs::create_dir_all(folder).with_context(|| format!("cannot make {}", folder.display()))?;
     }

@@ -89,7 +89,7 @@ enum Task {
         #[arg(long)]
         release: bool,
     },
-    /// Builds web/ into gateway/pages, which is committed and embedded in the program.
+    /// Builds web/ into node/gateway/pages, which is committed and embedded in the program.
     Pages,
     /// Writes web/src/schemas.d.ts from the OpenAPI document of the program that was last built.
     Types,
@@ -151,7 +151,7 @@ enum Task {
     Doc,
     /// Searches for inputs that break a fuzz target, from its corpus on, with libFuzzer.
     Fuzz {
-        /// Which target; see fuzz/src/lib.rs.
+        /// Which target; see tests/fuzz/src/lib.rs.
         target: String,
         /// For how many seconds.
         #[arg(long, default_value_t = 60)]

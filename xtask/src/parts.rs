@@ -18,8 +18,8 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "node",
         sources: &[
-            "Cargo.", ".cargo/", "proto/", "runtime/spawn/", "state/machine/", "platform/",
-            "gateway/",
+            "Cargo.", ".cargo/", "proto/", "platform/spawn/", "state/machine/", "platform/",
+            "node/gateway/",
             "node/", "state/machine/src/standing", "state/calls/src/shares/",
             "state/machine/src/makers.", "platform/auth/src/viewing.", "state/registry/",
             "state/calls/", "state/chat-services/", "state/cluster/", "state/library/",
@@ -37,7 +37,7 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "platform/logging/", "platform/metrics/", "platform/traces/", "node/src/telemetry/",
             "cluster/health/", "cluster/admin/src/monitor", "platform/outbound/",
-            "runtime/conditions/", "cluster/admin/src/survey",
+            "platform/conditions/", "cluster/admin/src/survey",
         ],
         scenarios: &[
             "e2e/health.", "e2e/metrics.", "e2e/monitoring.", "e2e/privacy.", "e2e/reference.",
@@ -47,9 +47,9 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "listeners",
         sources: &[
-            "platform/tls/", "sfu/turn/", "state/cluster/src/certificates/", "gateway/src/listen.",
-            "gateway/src/downloads.", "gateway/src/http2.", "node/src/addresses.",
-            "node/src/public_address.", "node/src/tls.", "node/src/turn.", "runtime/descriptors/",
+            "cluster/tls/", "sfu/turn/", "state/cluster/src/certificates/", "node/gateway/src/listen.",
+            "node/gateway/src/downloads.", "node/gateway/src/http2.", "node/src/addresses.",
+            "node/src/public_address.", "node/src/tls.", "node/src/turn.", "platform/descriptors/",
         ],
         scenarios: &[
             "e2e/balancer.", "e2e/connection-check.", "e2e/hostile.", "e2e/live/rtmps.",
@@ -60,9 +60,9 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "cluster",
         sources: &[
-            "cluster/", "mesh/", "platform/log/", "proto/src/level/", "state/machine/src/jobs/",
+            "cluster/", "cluster/mesh/", "cluster/log/", "proto/src/level/", "state/machine/src/jobs/",
             "state/cluster/src/joins/", "node/src/cli.", "node/src/log.", "node/src/upkeep.",
-            "chaos/", "runtime/background/",
+            "chaos/", "platform/background/",
         ],
         scenarios: &[
             "e2e/addresses.", "e2e/clock.", "e2e/cluster.", "e2e/faults.", "e2e/guides/production.",
@@ -89,7 +89,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "telephone",
         sources: &[
             "phone/", "state/telephony/", "live/mixer/src/phone/", "live/core/src/phone_protocol.",
-            "gateway/src/livekit/twirp/sip.", "node/src/phone.",
+            "node/gateway/src/livekit/twirp/sip.", "node/src/phone.",
         ],
         scenarios: &["e2e/phone/", "e2e/guides/telephone."],
     },
@@ -106,8 +106,8 @@ pub(crate) const PARTS: &[Part] = &[
         name: "rooms",
         sources: &[
             "rooms/", "state/rooms/", "state/machine/src/rooms.", "state/calls/src/data_blobs/",
-            "state/streams/src/forwarding.", "state/calls/src/notes/", "gateway/src/api/",
-            "gateway/src/forward/", "gateway/src/livekit/", "gateway/src/rest/tests/notes.",
+            "state/streams/src/forwarding.", "state/calls/src/notes/", "node/gateway/src/api/",
+            "node/gateway/src/forward/", "node/gateway/src/livekit/", "node/gateway/src/rest/tests/notes.",
             "live/routes/src/api/", "live/routes/src/api/viewing.", "live/routes/src/api/shares.",
         ],
         scenarios: &[
@@ -119,7 +119,7 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "whip",
-        sources: &["rooms/whip/", "gateway/src/whip/"],
+        sources: &["rooms/whip/", "node/gateway/src/whip/"],
         scenarios: &["e2e/live/whep.", "e2e/live/whip.", "e2e/reference.", "e2e/whip."],
     },
     Part {
@@ -131,8 +131,8 @@ pub(crate) const PARTS: &[Part] = &[
         name: "agents",
         sources: &[
             "rooms/agents/", "state/machine/src/agent", "state/calls/src/agents/",
-            "gateway/src/livekit/agents/",
-            "rooms/routes/src/agents.", "gateway/src/livekit/twirp/agent_dispatch.",
+            "node/gateway/src/livekit/agents/",
+            "rooms/routes/src/agents.", "node/gateway/src/livekit/twirp/agent_dispatch.",
         ],
         scenarios: &[
             "e2e/agents/", "e2e/guides/voice-agent.", "e2e/reference.", "solo/apps/agents.",
@@ -150,7 +150,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "owned rooms",
         sources: &[
             "state/calls/src/rosters.",
-            "meetings/", "state/calls/src/owned_rooms/", "state/machine/src/owned_room_table.",
+            "node/meetings/", "state/calls/src/owned_rooms/", "state/machine/src/owned_room_table.",
             "web/src/home/", "web/src/recordings/", "web/src/streams/",
         ],
         scenarios: &[
@@ -161,7 +161,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "applications",
         sources: &[
-            "applications/", "state/machine/src/application", "state/machine/src/usage",
+            "node/applications/", "state/machine/src/application", "state/machine/src/usage",
             "state/machine/src/api_key", "state/machine/src/endings",
         ],
         scenarios: &[
@@ -172,7 +172,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "admission",
         sources: &[
             "state/machine/src/standing", "state/calls/src/admissions/",
-            "state/machine/src/hosting.", "platform/http/src/caller/co_hosts.",
+            "state/machine/src/hosting.", "cluster/http/src/caller/co_hosts.",
             "state/machine/src/admission", "rooms/routes/src/api/admission.",
             "rooms/routes/src/admissions/", "platform/auth/src/invite_link", "node/src/invite.",
             "web/src/admission/",
@@ -193,7 +193,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "call page",
         sources: &[
-            "web/", "gateway/src/web/", "web/src/core/", "web/src/style/", "web/src/words/",
+            "web/", "node/gateway/src/web/", "web/src/core/", "web/src/style/", "web/src/words/",
             "web/src/chat/", "web/src/stats/",
         ],
         scenarios: &[
@@ -205,7 +205,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "console",
         sources: &[
-            "operators/", "state/operators/src/operators/", "state/operators/src/audit_log/",
+            "cluster/operators/", "state/operators/src/operators/", "state/operators/src/audit_log/",
             "state/machine/src/operator_table.",
             "node/src/operator.", "node/src/setup_link.", "im/server/src/oidc/",
             "state/chat-services/src/oidc_bindings/", "web/src/messages/account/",
@@ -224,7 +224,7 @@ pub(crate) const PARTS: &[Part] = &[
             "state/chat-services/src/chat_invitations/", "state/machine/src/call_message.",
             "state/machine/src/erasure_table.", "state/registry/personal_data.",
             "state/chat-services/src/exports/", "platform/password/", "platform/protojson/",
-            "state/chat-services/src/reports/", "node/src/search_index.", "im/schema/",
+            "state/chat-services/src/reports/", "node/src/search_index.", "proto/schema/",
             "im/server/src/viewers.", "state/chat-services/src/erasures/",
             "state/chat-services/src/audience.", "state/chat-services/src/gifts/",
             "state/chat-services/src/envelopes/",
@@ -237,7 +237,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "chat clients",
         sources: &[
-            "sdk/", "im/schema/", "web/im/", "examples/terminal-chat/", "tests/conformance/",
+            "sdk/", "proto/schema/", "web/im/", "examples/terminal-chat/", "tests/conformance/",
             "examples/expo-chat/",
         ],
         scenarios: &[
@@ -259,14 +259,14 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "embedding",
         sources: &[
-            "web/", "gateway/src/web/", "web/src/core/", "web/src/frame", "web/src/messages/",
+            "web/", "node/gateway/src/web/", "web/src/core/", "web/src/frame", "web/src/messages/",
         ],
         scenarios: &["e2e/embed/"],
     },
     Part {
         name: "files",
         sources: &[
-            "im/files/", "state/chat-effects/src/files/", "storage/formats/", "node/src/files.",
+            "im/files/", "state/chat-effects/src/files/", "platform/formats/", "node/src/files.",
             "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
             "platform/worker/",
         ],
@@ -275,7 +275,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "push",
         sources: &[
-            "notify/push/", "notify/providers/", "state/chat-services/src/push/",
+            "im/push/", "im/providers/", "state/chat-services/src/push/",
             "platform/outbound/", "state/machine/src/web_push.",
         ],
         scenarios: &["e2e/live/details.", "e2e/push/", "e2e/reference."],
@@ -283,7 +283,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "callbacks",
         sources: &[
-            "notify/callbacks/", "platform/outbound/", "state/chat-effects/src/callbacks/",
+            "im/callbacks/", "platform/outbound/", "state/chat-effects/src/callbacks/",
             "state/machine/src/callback_", "im/server/src/review/",
         ],
         scenarios: &["e2e/callbacks/", "e2e/live/control.", "e2e/reference."],
@@ -291,14 +291,14 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "sms",
         sources: &[
-            "notify/sms/", "notify/carriers/", "state/chat-services/src/sms/", "platform/outbound/",
+            "im/sms/", "im/carriers/", "state/chat-services/src/sms/", "platform/outbound/",
         ],
         scenarios: &["e2e/reference.", "e2e/sms/"],
     },
     Part {
         name: "streams",
         sources: &[
-            "live/", "node/src/live/", "gateway/src/sendfile/", "state/streams/src/stream_bans/",
+            "live/", "node/src/live/", "node/gateway/src/sendfile/", "state/streams/src/stream_bans/",
             "state/streams/src/stream_sessions/", "live/mixer/", "live/core/src/rtp/",
             "live/service/src/live_to_rtp/", "platform/outbound/",
         ],
@@ -316,7 +316,7 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "live/service/src/viewers/", "state/streams/src/stream_details/",
             "state/streams/src/stream_viewers/", "live/routes/src/stream_details.",
-            "live/routes/src/audience.", "gateway/src/rest/live_chats.",
+            "live/routes/src/audience.", "node/gateway/src/rest/live_chats.",
             "live/routes/src/viewers.", "live/routes/src/viewer_tokens.", "web/src/watch",
             "web/src/player/", "web/src/core/", "web/src/style/", "web/src/words/", "web/src/chat/",
             "live/routes/src/api/viewing.", "im/server/src/viewers.", "platform/auth/src/viewing.",
@@ -331,7 +331,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "edges",
         sources: &[
-            "live/edge/", "live/service/src/edges/", "gateway/src/edge.", "node/src/edge.",
+            "live/edge/", "live/service/src/edges/", "node/gateway/src/edge.", "node/src/edge.",
             "node/src/config/edge.", "platform/outbound/",
         ],
         scenarios: &["e2e/live/edges.", "e2e/reference."],
@@ -347,7 +347,7 @@ pub(crate) const PARTS: &[Part] = &[
             "state/streams/src/mixes/", "live/routes/src/api/egress", "live/routes/src/egress/",
             "live/routes/src/links.", "live/routes/src/targets.", "web/src/live/",
             "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
-            "platform/worker/", "gateway/src/livekit/twirp/egress", "web/src/chat/",
+            "platform/worker/", "node/gateway/src/livekit/twirp/egress", "web/src/chat/",
             "web/src/core/",
         ],
         scenarios: &[
@@ -360,7 +360,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "mini programs",
         sources: &[
             "live/service/src/rtmp_sessions/", "live/origin/src/registry/calls.",
-            "gateway/src/livekit/join/peerless.", "node/src/live/rtmp_sessions.",
+            "node/gateway/src/livekit/join/peerless.", "node/src/live/rtmp_sessions.",
             "examples/mini-program/",
         ],
         scenarios: &["e2e/guides/calls-pages.", "e2e/live/mini-program.", "e2e/reference."],
@@ -372,7 +372,7 @@ pub(crate) const PARTS: &[Part] = &[
             "state/calls/src/shares/", "state/machine/src/makers.", "live/routes/src/api/shares.",
             "live/routes/src/api/ingress.", "live/routes/src/ingress.", "live/mixer/",
             "live/core/src/rtp/", "live/service/src/live_to_rtp/",
-            "gateway/src/livekit/twirp/ingress", "live/service/src/pull/ingress_url.",
+            "node/gateway/src/livekit/twirp/ingress", "live/service/src/pull/ingress_url.",
         ],
         scenarios: &["e2e/live/ingress", "e2e/reference."],
     },
@@ -381,7 +381,7 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "live/core/src/record", "live/origin/src/record/", "live/service/src/recording/",
             "state/streams/src/recordings/", "media/live/src/recorded_assets/",
-            "gateway/src/livekit/twirp/egress",
+            "node/gateway/src/livekit/twirp/egress",
         ],
         scenarios: &[
             "e2e/library/recordings.", "e2e/live/recording", "e2e/reference.",
@@ -403,7 +403,7 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "media/", "state/library/src/library/", "node/src/library/", "platform/outbound/",
             "state/machine/src/dates.", "state/machine/src/path_claims/",
-            "storage/formats/",
+            "platform/formats/",
         ],
         scenarios: &[
             "e2e/guides/video-site.", "e2e/library/bad-input.", "e2e/library/busy.",
@@ -416,7 +416,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "library playback",
         sources: &[
             "media/package/", "media/playback/", "media/renditions/", "media/subtitles/",
-            "web/src/player/", "web/src/embed.", "web/src/words/", "storage/formats/",
+            "web/src/player/", "web/src/embed.", "web/src/words/", "platform/formats/",
         ],
         scenarios: &[
             "e2e/library/generated-files.", "e2e/library/headers.", "e2e/library/play",
@@ -469,7 +469,7 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "manual",
-        sources: &["manual/", "gateway/src/web/manual.", "node/src/book."],
+        sources: &["node/manual/", "node/gateway/src/web/manual.", "node/src/book."],
         scenarios: &["e2e/reference."],
     },
     Part {

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::harness::simulate;
 
 const CONTENTS: &str = include_str!("../../../docs/SUMMARY.md");
-const EXAMPLES: &str = include_str!("../../../gateway/src/rest/openapi/examples.json");
+const EXAMPLES: &str = include_str!("../../gateway/src/rest/openapi/examples.json");
 
 fn operations(document: &Value) -> Vec<&Value> {
     let paths = document["paths"].as_object().unwrap().values();
@@ -43,7 +43,7 @@ fn every_operation_has_a_topic_whose_page_is_in_that_part_of_the_manual() {
         for operation in operations(&document) {
             let Some(topic) = operation["x-topic"].as_str() else {
                 let id = &operation["operationId"];
-                panic!("{id} has no topic: add its path to gateway/src/rest/openapi/topics.rs");
+                panic!("{id} has no topic: add its path to node/gateway/src/rest/openapi/topics.rs");
             };
             used.insert(topic);
         }

@@ -1,28 +1,32 @@
-//! What every HTTP service uses: errors, authentication, limits, and routes that describe
-//! themselves.
+//! HTTP without the replicated state: errors, limits, and routes that describe themselves.
 //!
-//! It listens on no port and knows no product. A service returns [`rest::Endpoints`], and the
-//! gateway serves them.
+//! `platform-http` adds authentication and the log, and re-exports all of this. A crate that needs
+//! neither uses this one, so that an edit of `state-machine` does not recompile it.
 //!
-//! Codemap: [`ApiState`] what handlers share; [`Caller`] authentication and grants; [`endpoint`]
-//! the rights of routes; [`rest`] the rate limits of callers. What needs no replicated state is
-//! re-exported from [`platform_http_core`].
+//! Codemap: [`endpoint`] how a route is declared; [`error`] errors in each protocol's form;
+//! [`rest`] the routes of a service, and the reading of requests; [`json`] lenient reading;
+//! [`rate_limit`]; [`idempotency`] cached responses; [`client_address`]; [`path_prefix`] serving
+//! under a path; [`handoff`] connections from other listeners; [`files`] hot files;
+//! [`LowerRole`] whose answers hold no secrets.
 
-mod caller;
-pub mod endpoint;
+pub mod body;
+pub mod client_address;
+mod clock;
+pub mod error;
+mod field_error;
+pub mod files;
+pub mod handoff;
+pub mod idempotency;
+pub mod json;
+mod lower_role;
+pub mod path_prefix;
+pub mod rate_limit;
 pub mod rest;
-mod state;
-
-pub use platform_http_core::{
-    Clock, Error, LowerRole, body, client_address, endpoint::Names, error, files, handoff,
-    idempotency, json, overloaded, path_prefix, rate_limit,
-};
-pub use state_machine::endings::{Maker, Provenance, count_made};
+mod status;
 
 pub use self::{
-    caller::{
-        Authenticator, Caller, Credentials, Reach, has_claim, provenance_from_text,
-        provenance_to_text, with_url_makers,
-    },
-    state::{ApiParts, ApiState},
+    clock::Clock,
+    error::{Error, overloaded},
+    lower_role::LowerRole,
+    rest::endpoint,
 };

@@ -334,7 +334,7 @@ scenario("what 0.4.0 has left unsent is sent, and its captions stay with their f
 extended("without its lazy part the page still sends, and a logout erases the files", shared, async ({ later }) => {
   const { ada, desk } = await team(later);
   const { page } = desk;
-  const assets = join(ROOT, "gateway/pages/assets");
+  const assets = join(ROOT, "node/gateway/pages/assets");
   // The page and the frame each have one.
   const parts = readdirSync(assets).filter((name) => / as RepliesBar\b/.test(readFileSync(join(assets, name), "utf8")));
   let onPart = (request) => request.continue();

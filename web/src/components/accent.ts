@@ -1,5 +1,5 @@
 // The accents that follow from a brand's colour, by the rule that a node has for its own pages
-// (gateway/src/web/brand/colour.rs): as near to it as stays readable. Pure.
+// (node/gateway/src/web/brand/colour.rs): as near to it as stays readable. Pure.
 
 /** Red, green and blue in sRGB, from 0 to 255. */
 type Colour = number[];

@@ -1,5 +1,5 @@
 // The search of the manual. It touches no page, so Node.js can run it too. `cargo xtask pages` bundles it into
-// `manual/bundle/search.js`, and `manual/assets/book.js` shows its results.
+// `node/manual/bundle/search.js`, and `node/manual/assets/book.js` shows its results.
 
 import type { Entries, Hit } from "./entries";
 import { definitionsIn, withoutValues } from "./names";

@@ -30,7 +30,7 @@ const READ_BY_CRATES: &[(&str, &str)] = &[
     ("web/im/tests/simulated/", "sdk-simulation"),
 ];
 /// The bundler's output. Its sources in `web/` say which parts have changed.
-const BUILT_PAGES: &str = "gateway/pages/";
+const BUILT_PAGES: &str = "node/gateway/pages/";
 /// What the checks of released versions read, beside the program's own sources.
 const RELEASED_INPUTS: &[&str] = &["Cargo.lock", "docs/reference/", "tests/released/", "web/im/"];
 /// The runs that `--changed` only recommends, and the files that they try.
@@ -206,7 +206,7 @@ impl Selection {
             }
         }
 
-        let is_web = starts_with_any(path, &["web/", BUILT_PAGES, "manual/bundle/", "im/schema/"]);
+        let is_web = starts_with_any(path, &["web/", BUILT_PAGES, "node/manual/bundle/", "proto/schema/"]);
         if is_web {
             note(&mut self.steps, "web", path);
         }

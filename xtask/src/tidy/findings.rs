@@ -182,7 +182,7 @@ mod tests {
         let file = |path: &str, text: &str| File { path: path.into(), text: Some(text.into()) };
         check(&[
             file("notify/sms/src/down.rs", DECLARATION),
-            file("notify/sms/src/lib.rs", code),
+            file("im/sms/src/lib.rs", code),
             file(REFERENCE, "## Health findings\n`down`"),
         ])
     }

@@ -13,7 +13,7 @@ pub(crate) const ORDER: &[&str] = &[
     "mesh",
     "state",
     // It describes the bodies of every part, and uses no crate of ours.
-    "im/schema",
+    "proto/schema",
     "platform",
     "storage",
     "cluster",
@@ -94,7 +94,7 @@ const GATEWAY: &str = "gateway";
 /// It replaces a library, and must have that one's name.
 const PATCH: &str = "cluster/base2histogram";
 /// It belongs to the crate around it, and is apart only so as to have no dependencies.
-const TRIGGER: &str = "workspace-hack/trigger";
+const TRIGGER: &str = "xtask/workspace-hack/trigger";
 
 /// Dependencies of any kind that point against `order`, and folders that are not in it.
 pub(crate) fn against_order(graph: &Graph, order: &[&str]) -> Vec<String> {

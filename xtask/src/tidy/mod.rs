@@ -54,7 +54,7 @@ use crate::{
 };
 
 /// The bundler's output, which nobody edits.
-const BUILT_PAGES: &str = "gateway/pages/";
+const BUILT_PAGES: &str = "node/gateway/pages/";
 
 /// A file of the clone.
 #[derive(Clone, Debug)]

@@ -7,7 +7,7 @@ const TOKIO_CALLS: [&str; 3] = ["tokio::spawn(", "task::spawn(", "task::spawn_bl
 
 /// Where a box would cost an allocation for each packet, chat message or segment of a stream.
 const HOT_PATHS: [&str; 4] =
-    ["sfu/", "im/server/src/hold.rs", "im/server/src/log/mod.rs", "gateway/src/http2.rs"];
+    ["sfu/", "im/server/src/hold.rs", "im/server/src/log/mod.rs", "node/gateway/src/http2.rs"];
 
 /// Lines of the node's code that call Tokio directly.
 pub(super) fn direct(files: &[File]) -> Vec<String> {

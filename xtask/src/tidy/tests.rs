@@ -249,7 +249,7 @@ fn a_task_that_the_node_starts_by_tokio_itself_is_reported() {
     assert_eq!(reported("gateway/src/a.rs", "spawn::task(run());\n"), 0);
     assert_eq!(reported("gateway/src/a.rs", &format!("\n#[cfg(test)]\nmod tests {{{direct}")), 0);
     for path in
-        ["gateway/src/tests.rs", "sfu/turn/src/a.rs", "runtime/spawn/src/lib.rs", "chaos/src/a.rs"]
+        ["node/gateway/src/tests.rs", "sfu/turn/src/a.rs", "platform/spawn/src/lib.rs", "chaos/src/a.rs"]
     {
         assert_eq!(reported(path, direct), 0, "{path}");
     }
@@ -400,10 +400,10 @@ fn a_test_in_a_target_whose_tests_are_not_compiled_is_reported() {
 #[test]
 fn only_libraries_with_a_block_of_code_in_their_documentation_have_doctests() {
     let mut graph = graph(&[("node", &["gateway", "proto"])]);
-    graph.roots.extend(["gateway/src/lib.rs", "proto/src/lib.rs"].map(String::from));
+    graph.roots.extend(["node/gateway/src/lib.rs", "proto/src/lib.rs"].map(String::from));
     let files = [
         file("proto/src/time.rs", "    /// ```\n    /// now();\n    /// ```\n"),
-        file("gateway/src/lib.rs", "//! ```text\n//! ```\nconst FENCE: &str = \"```\";\n"),
+        file("node/gateway/src/lib.rs", "//! ```text\n//! ```\nconst FENCE: &str = \"```\";\n"),
         file("node/src/main.rs", "//! ```\n"),
     ];
     assert_eq!(targets::crates_with_doctests(&graph, &files), BTreeSet::from(["proto".into()]));

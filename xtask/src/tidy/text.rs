@@ -89,7 +89,7 @@ fn is_code(path: &str) -> bool {
 
 /// Inputs of fuzz targets, and the programs and data of released versions, stay as they were.
 fn is_recorded(path: &str) -> bool {
-    path.starts_with("fuzz/corpus/") || path.starts_with("tests/released/")
+    path.starts_with("tests/fuzz/corpus/") || path.starts_with("tests/released/")
 }
 
 fn has_word(line: &str, word: &str) -> bool {

@@ -6,7 +6,7 @@ use super::{add_operator, installer, read_audit_log, sign_in};
 use crate::harness::{Client, Node, SignalSocket, World, host_token, simulate};
 
 /// The product's lists of what each role may do.
-const ACCESS: &str = include_str!("../../../../operators/src/access.rs");
+const ACCESS: &str = include_str!("../../../../cluster/operators/src/access.rs");
 const SIGN_OUT: &str = "DELETE /v1/console/session";
 /// A method of the server API with an escaped letter, which must not get past the roles.
 const ESCAPED_CALL: &str = "RoomService/%44eleteRoom";

@@ -25,10 +25,10 @@ use self::{
 
 /// The files that are copied: their addresses in the book, and their paths in the repository.
 const ASSETS: [(&str, &str); 5] = [
-    ("book.css", "manual/assets/book.css"),
-    ("book.js", "manual/assets/book.js"),
-    ("search.js", "manual/bundle/search.js"),
-    ("licences.txt", "manual/bundle/licences.txt"),
+    ("book.css", "node/manual/assets/book.css"),
+    ("book.js", "node/manual/assets/book.js"),
+    ("search.js", "node/manual/bundle/search.js"),
+    ("licences.txt", "node/manual/bundle/licences.txt"),
     ("icon.svg", "web/src/icon.svg"),
 ];
 
@@ -38,7 +38,7 @@ const NOT_FOUND: &str = "status/404.html";
 /// Every file of the book, by its address below `/docs/`.
 pub(crate) fn book() -> io::Result<BTreeMap<String, Vec<u8>>> {
     let contents = Contents::parse(&read_text(CONTENTS)?);
-    let layout = Layout { template: read_text("manual/assets/page.html")?, contents: &contents };
+    let layout = Layout { template: read_text("node/manual/assets/page.html")?, contents: &contents };
     let mut links = Links::new(&contents);
     let mut files: BTreeMap<String, Vec<u8>> = BTreeMap::new();
     let mut searched_pages = Vec::new();
@@ -76,7 +76,7 @@ pub(crate) fn book() -> io::Result<BTreeMap<String, Vec<u8>>> {
         files.insert(address, read(&path)?);
     }
 
-    let synonyms = synonym_groups(&read_text("manual/synonyms.txt")?);
+    let synonyms = synonym_groups(&read_text("node/manual/synonyms.txt")?);
     let search = json!({ "pages": searched_pages, "symptoms": symptoms, "synonyms": synonyms });
     files.insert("search.json".to_owned(), search.to_string().into_bytes());
     Ok(files)
@@ -100,7 +100,7 @@ fn search_entry(address: &str, part: &str, page: &Page) -> Value {
 
 /// Where a file of the repository is. Cargo runs a build script in its crate's folder.
 fn in_repository(path: &str) -> PathBuf {
-    Path::new("..").join(path)
+    Path::new("../..").join(path)
 }
 
 /// Reads a file of the repository, and has the book made again when it changes.

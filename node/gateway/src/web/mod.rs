@@ -1,6 +1,6 @@
 //! Static web pages, the manual, the API reference, health checks, and demo tokens for `--dev`.
 //!
-//! `cargo xtask pages` builds `web/` into `gateway/pages`, which is embedded. Files with a hash
+//! `cargo xtask pages` builds `web/` into `node/gateway/pages`, which is embedded. Files with a hash
 //! in their name are immutable and may be cached forever; all others are revalidated by ETag.
 
 mod brand;
