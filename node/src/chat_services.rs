@@ -5,13 +5,13 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use applications::SealingSecret;
 use cluster_admin::EraseFiles;
+use cluster_http::rest::Endpoints;
+use cluster_log::LogClient;
+use cluster_mesh::Mesh;
+use cluster_store::Store;
 use im_server::{Chat, ServiceContext, oidc::OidcLogins};
 use live_origin::registry::BackEnd;
-use mesh::Mesh;
 use platform_auth::{Keys, Reloadable};
-use platform_http::rest::Endpoints;
-use platform_log::LogClient;
-use storage_store::Store;
 
 use crate::config::Config;
 

@@ -14,7 +14,7 @@ use cluster_admin::{
     backup::{self, Encoder, Identities, Restoration},
     commands, say, storage_commands,
 };
-use platform_http::Clock;
+use cluster_http::Clock;
 use proto::id::NodeId;
 
 use crate::{

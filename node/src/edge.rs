@@ -3,6 +3,8 @@
 use std::{net::SocketAddr, time::Duration};
 
 use anyhow::Context as _;
+use cluster_http::{Clock, Error};
+use cluster_tls::Tls;
 use gateway::{EdgeGateway, EdgeHealth};
 use live_edge::Uplink;
 use live_origin::{
@@ -12,8 +14,6 @@ use live_origin::{
     supervisor::TranscoderPool,
 };
 use live_service::edges::start_playback;
-use platform_http::{Clock, Error};
-use platform_tls::Tls;
 use proto::error::{ErrorCode, NodeError};
 use tokio::{
     net::TcpListener,

@@ -1,7 +1,7 @@
 //! Starts the storage of chat's files.
 
+use cluster_store::Store;
 use im_server::ServiceContext;
-use storage_store::Store;
 
 use crate::config::Config;
 

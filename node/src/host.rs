@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use cluster_http::handoff::Handoff;
+use cluster_mesh::Connect;
 use cluster_raft::{LinkConfig, Start, TimeSource};
-use mesh::Connect;
 use metrics_exporter_prometheus::PrometheusHandle;
-use platform_http::handoff::Handoff;
 
 use crate::{failure::ExitDeadline, signals::StopSignals, telemetry};
 

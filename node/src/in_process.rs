@@ -7,8 +7,8 @@
 use std::{net::SocketAddr, path::Path};
 
 use anyhow::ensure;
+use cluster_http::handoff::{Handoff, Transport};
 use metrics_exporter_prometheus::PrometheusHandle;
-use platform_http::handoff::{Handoff, Transport};
 use tokio::{io::DuplexStream, task::JoinHandle};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
@@ -68,7 +68,7 @@ impl InProcessNode {
     pub fn connect(&self, client: SocketAddr) -> anyhow::Result<DuplexStream> {
         ensure!(!self.has_ended(), "the node has ended");
         let (near, far) = tokio::io::duplex(CONNECTION_BYTES);
-        let origin = platform_http::handoff::Origin::Listener(Transport::Plain);
+        let origin = cluster_http::handoff::Origin::Listener(Transport::Plain);
         let is_taken = self.connections.send_from(Box::new(far), client, origin);
         ensure!(is_taken, "too many connections wait");
         Ok(near)

@@ -153,7 +153,7 @@ struct ServeArgs {
 
 /// Parses the command line, runs the command and returns the exit code of the process.
 pub fn run_program() -> ExitCode {
-    storage_io::permissions::restrict_umask();
+    platform_files::permissions::restrict_umask();
     if library::launcher::is_requested() {
         let workers = [media_vision::WORKERS, media_speech::WORKERS, media_dubbing::WORKERS];
         return library::launcher::launch(&workers.concat());
@@ -264,7 +264,7 @@ fn close_folders(config: &Config) {
     let own =
         [&config.data, &config.files.folder, &library.storage.folder, &config.live.recordings];
     for folder in own.into_iter().filter(|folder| !folder.as_os_str().is_empty()) {
-        storage_io::permissions::close_folder(folder, &shared);
+        platform_files::permissions::close_folder(folder, &shared);
     }
 }
 

@@ -10,11 +10,11 @@ use std::{
 
 use bytes::Bytes;
 use cluster_join::{JoinService, Local};
+use cluster_log::{Dispatcher, Log, LogClient, LogEvent, Outcome, Replica};
 use cluster_raft::{ClusterHandle, Event, Member, ProposeError, Start, StateMachine, Unreadable};
 use conditions::Condition;
 use futures_util::future::BoxFuture;
 use im_search::{Feed, Index};
-use platform_log::{Dispatcher, Log, LogClient, LogEvent, Outcome, Replica};
 use proto::{
     cluster::ClusterIdentity,
     error::{ErrorCode, NodeError, Retry},
@@ -96,8 +96,8 @@ pub(crate) async fn start(
 }
 
 /// A node that has lost its log must not serve an empty cluster in the place of its own.
-async fn refuse_founding_on_stored_files(storage: &storage_store::Settings) -> anyhow::Result<()> {
-    let Some(stamp) = storage_store::find_stamp(storage).await else { return Ok(()) };
+async fn refuse_founding_on_stored_files(storage: &cluster_store::Settings) -> anyhow::Result<()> {
+    let Some(stamp) = cluster_store::find_stamp(storage).await else { return Ok(()) };
     anyhow::bail!(
         "this node has no data, but {stamp} shows that a cluster keeps its files there, so it founds no other. Mount its data folder, let it join, or restore a backup. If it is meant to be a new cluster, give it an empty folder for its files"
     )

@@ -5,14 +5,14 @@ use std::{
     sync::Arc,
 };
 
+use cluster_log::LogClient;
 use cluster_raft::ClusterHandle;
+use cluster_store::Store;
 use live_service::LiveService;
-use platform_log::LogClient;
 use proto::{id::ShardId, unit::Bitrate};
 use rooms_control::{NodeGauges, RelayChannels};
 use rooms_webhooks::Webhooks;
 use sfu_shard::api::{ShardCommand, ShardConfig};
-use storage_store::Store;
 use tokio::{
     sync::{mpsc, watch},
     task::JoinHandle,

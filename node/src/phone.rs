@@ -3,10 +3,10 @@
 use std::net::IpAddr;
 
 use anyhow::Context as _;
+use cluster_mesh::Mesh;
+use cluster_tls::Tls;
 use gateway::Gateway;
-use mesh::Mesh;
 use phone_service::{Authorities, PhoneParts, PhoneService, Prompts, SipConfig};
-use platform_tls::Tls;
 use rooms_control::{IngressRequest, TapRequest};
 use sfu_shard::ShardHandle;
 use tokio::sync::mpsc;

@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use anyhow::Context as _;
 use applications::{Keyring, KeyringFollower, Registrar, SealingSecret};
+use cluster_log::LogClient;
+use cluster_operators::OperatorService;
 use conditions::Condition;
 use gateway::{
     GatewayState,
@@ -11,9 +13,7 @@ use gateway::{
 };
 use im_server::Chat;
 use live_service::LiveService;
-use operators::OperatorService;
 use platform_auth::{Keys, Reloadable};
-use platform_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
@@ -90,7 +90,7 @@ pub(crate) struct Reloader {
     pub(crate) library: crate::library::MediaService,
     pub(crate) operators: OperatorService,
     pub(crate) webhooks: Webhooks,
-    pub(crate) tls: platform_tls::Tls,
+    pub(crate) tls: cluster_tls::Tls,
     pub(crate) turn: Option<sfu_turn::Issuer>,
 }
 
@@ -246,7 +246,7 @@ pub(crate) fn checked(config: Config) -> anyhow::Result<Config> {
     config.brand.load()?;
     config.embed.load()?;
     if !config.live.store.bucket.is_empty() {
-        storage_io::Bucket::open(&config.live.store).context("live.store")?;
+        platform_files::Bucket::open(&config.live.store).context("live.store")?;
     }
     Ok(config.with_file_digests()?)
 }

@@ -3,9 +3,9 @@
 use std::{io, path::PathBuf};
 
 use anyhow::Context as _;
+use cluster_log::LogClient;
 use im_search::{ERASE_WITHIN, Host, Index, Indexer, Settings};
 use im_server::Mint;
-use platform_log::LogClient;
 use proto::store::View;
 
 use crate::config::Config;

@@ -9,8 +9,8 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 use cluster_admin::{Client, say};
-use operators::{SETUP_LINK_LIFETIME, setup_secret};
-use platform_http::Clock;
+use cluster_http::Clock;
+use cluster_operators::{SETUP_LINK_LIFETIME, setup_secret};
 use reqwest::{Method, Url};
 use serde_json::Value;
 

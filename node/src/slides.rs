@@ -3,10 +3,10 @@
 use std::{io, ops::Range, sync::Arc};
 
 use bytes::Bytes;
+use cluster_store::{BlobStore, Collection, Redundancy, Store};
 use futures_util::future::BoxFuture;
 use proto::error::{ErrorCode, NodeError};
 use rooms_routes::SlideStore;
-use storage_store::{BlobStore, Collection, Redundancy, Store};
 use tokio::fs;
 
 struct SlideBlobs(BlobStore);

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use cluster_join::JoinService;
 use cluster_raft::ClusterHandle;
+use cluster_store::Store;
 use platform_auth::Reloadable;
 use proto::error::{ErrorCode, NodeError, Retry};
-use storage_store::Store;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::floor;

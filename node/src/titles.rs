@@ -1,6 +1,6 @@
 //! Where each part keeps what people call its things.
 
-use operators::TitleKind;
+use cluster_operators::TitleKind;
 use proto::{
     id::{Identity, RoomName},
     im::ConversationId,

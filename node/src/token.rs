@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, io::Write as _, path::PathBuf};
 use anyhow::{Context as _, bail};
 use clap::Args as ClapArgs;
 use cluster_admin::Client;
+use cluster_http::Clock;
 use platform_auth::{Token, VideoGrant};
-use platform_http::Clock;
 
 use crate::{cli::reached_here, clock::log_time, config::Config};
 

@@ -2,9 +2,9 @@
 
 use std::{net::IpAddr, sync::Arc};
 
+use cluster_http::{Clock, handoff::Transport};
+use cluster_tls::Tls;
 use gateway::{IceServer, config::TurnIssuer};
-use platform_http::{Clock, handoff::Transport};
-use platform_tls::Tls;
 use proto::time::LogTime;
 use sfu_shard::TcpHandoff;
 use sfu_turn::{Host, Http, Https, Turn, protocol::Route};

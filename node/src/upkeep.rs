@@ -6,10 +6,10 @@ use applications::Registrar;
 use cluster_admin::{NodeFiles, UpkeepSettings};
 use cluster_join::JoinService;
 use cluster_raft::{DataFault, ScrubReport};
+use cluster_tls::Tls;
 use futures_util::future::BoxFuture;
 use im_search::Index;
 use media_engines::{Engine, Engines};
-use platform_tls::Tls;
 
 use crate::{chat_services::ChatServices, config::Config, reload::SharedSettings};
 

@@ -5,21 +5,21 @@ use std::{net::IpAddr, sync::Arc, time::Duration};
 use anyhow::Context;
 use applications::UsageReporter;
 use cluster_admin::{MetricsProbe, Monitor, Process, ReadinessProbe, Upkeep, UpkeepSettings};
+use cluster_http::{Clock, endpoint::Endpoints, handoff::Handoff};
 use cluster_join::JoinService;
+use cluster_log::LogClient;
+use cluster_operators::OperatorService;
 use cluster_raft::{ClusterHandle, Role};
+use cluster_store::Store;
+use cluster_tls::Tls;
 use gateway::{Gateway, config::ReloadRequest};
 use im_core::resume_buffer::Close;
 use im_server::{Chat, Mint};
 use live_service::LiveService;
-use operators::OperatorService;
-use platform_http::{Clock, endpoint::Endpoints, handoff::Handoff};
-use platform_log::LogClient;
-use platform_tls::Tls;
 use proto::{egress::command::Quota, media::Codec};
 use rooms_control::NodeGauges;
 use rooms_signal::node_api::{AdminCall, ControlLoopRequest, Requests};
 use rooms_webhooks::Webhooks;
-use storage_store::Store;
 use tokio::{
     net::TcpListener,
     signal::unix::{SignalKind, signal},
@@ -169,7 +169,7 @@ async fn start_store(
     let settings = config.store_settings()?;
     // A node that has lost its disks may already have the rows that list its copies.
     if !join.is_new() {
-        storage_store::refuse_unmounted(&settings, log).await?;
+        cluster_store::refuse_unmounted(&settings, log).await?;
     }
 
     let store = Store::start(settings, log, &cluster.mesh())?;

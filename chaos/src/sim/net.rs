@@ -8,8 +8,8 @@ use std::{
     time::Duration,
 };
 
+use cluster_mesh::{Connect, ConnectionClass, Incoming, LinkError, Peers, Stream, Transport};
 use futures_util::future::{BoxFuture, try_join};
-use mesh::{Connect, ConnectionClass, Incoming, LinkError, Peers, Stream, Transport};
 use parking_lot::{Mutex, MutexGuard};
 use proto::id::NodeId;
 use tokio::{

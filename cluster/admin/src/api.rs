@@ -6,7 +6,7 @@ use axum::{
     body::Bytes,
     extract::{FromRef, Request},
 };
-use platform_http::{
+use cluster_http::{
     Authenticator, Error, body,
     endpoint::{Endpoints, OperationSpec},
 };

@@ -7,7 +7,7 @@ use axum::{
     extract::{Query, State, rejection::QueryRejection},
     http::StatusCode,
 };
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, Unread},
 };

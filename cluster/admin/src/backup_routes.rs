@@ -12,18 +12,18 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use background::{PacedWriter, ScratchFile};
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, Unread},
 };
+use cluster_store::Collection;
+use platform_files::disk::WithinReserve;
 use proto::{
     error::{ErrorCode, Retry},
     time::LogTime,
 };
 use serde::Deserialize;
 use state_cluster::backups::{BackupCommand, Backups, StoredBackup};
-use storage_io::disk::WithinReserve;
-use storage_store::Collection;
 
 use crate::{
     Admin,

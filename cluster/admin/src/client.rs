@@ -3,8 +3,8 @@
 use std::{error::Error, sync::OnceLock, time::Duration};
 
 use anyhow::{Context as _, anyhow, bail};
+use cluster_http::Clock;
 use platform_auth::{Keys, Token};
-use platform_http::Clock;
 use platform_outbound::Proxied;
 use reqwest::{Method, Response, StatusCode, redirect::Policy};
 

@@ -3,7 +3,7 @@
 use std::{convert::Infallible, io::Write as _, path::Path, time::Duration};
 
 use anyhow::bail;
-use mesh::pki::Authority;
+use cluster_mesh::pki::Authority;
 use proto::id::NodeId;
 use reqwest::Method;
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, Unread},
 };

@@ -171,7 +171,7 @@ pub(crate) struct Status {
     pub(crate) level: LevelStatus,
     /// Stored bytes and their copies. Its lists are empty if they were not counted in time.
     #[serde(default)]
-    pub(crate) storage: storage_store::Status,
+    pub(crate) storage: cluster_store::Status,
     /// Missing if none is recorded.
     #[serde(default)]
     pub(crate) last_backup: Option<LastBackup>,

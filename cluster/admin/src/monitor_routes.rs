@@ -10,11 +10,11 @@ use cluster_health::{
     figures::{Series, Window},
     verdict::Verdict,
 };
-use futures_util::future::join_all;
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, Unread},
 };
+use futures_util::future::join_all;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -2,9 +2,9 @@
 
 use std::io::{IsTerminal as _, Write as _};
 
+use cluster_store::CollectionStatus;
 use platform_logging::Escaped;
 use proto::id::NodeId;
-use storage_store::CollectionStatus;
 
 use crate::model::{Advice, Job, LastBackup, LevelStatus, Status};
 
@@ -113,7 +113,7 @@ fn show_findings(status: &Status, base: &str) -> anyhow::Result<()> {
     say(&format!("health: {}", status.health.name()))
 }
 
-fn show_storage(storage: &storage_store::Status) -> anyhow::Result<()> {
+fn show_storage(storage: &cluster_store::Status) -> anyhow::Result<()> {
     let sum =
         |count: fn(&CollectionStatus) -> u64| storage.collections.iter().map(count).sum::<u64>();
     say(&format!(

@@ -10,20 +10,20 @@ use axum::{
     },
     http::StatusCode,
 };
-use cluster_raft::{ChangeError, ClusterHandle, Member, Role};
-use futures_util::future::join_all;
-use platform_auth::Keys;
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, Unread},
 };
-use platform_log::LogClient;
+use cluster_log::LogClient;
+use cluster_raft::{ChangeError, ClusterHandle, Member, Role};
+use cluster_store::Store;
+use futures_util::future::join_all;
+use platform_auth::Keys;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
 };
 use state_cluster::joins::{self, Joins};
-use storage_store::Store;
 
 use crate::{
     api::{AdminApi, read_body},
@@ -96,7 +96,7 @@ pub struct Admin {
     /// Its stored bytes.
     pub store: Store,
     /// The bucket of `live.store`, if there is one.
-    pub recordings_bucket: Option<storage_io::Bucket>,
+    pub recordings_bucket: Option<platform_files::Bucket>,
     /// Where a backup lies while it is sent.
     pub data: PathBuf,
     /// The API keys.

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::ensure;
+use cluster_store::{NodeReport, Status};
 use reqwest::Method;
-use storage_store::{NodeReport, Status};
 
 use crate::{
     client::Client,
@@ -65,7 +65,7 @@ pub async fn scrub(target: &Client) -> anyhow::Result<()> {
 /// The node does not answer or refuses, or a member has not stamped its folders.
 pub async fn take_over(target: &Client) -> anyhow::Result<()> {
     let answer = target.ask(Method::POST, "/v1/storage/take-over", None, None).await?;
-    let taken: storage_store::TakenOver = serde_json::from_slice(&answer.bytes().await?)?;
+    let taken: cluster_store::TakenOver = serde_json::from_slice(&answer.bytes().await?)?;
 
     for bucket in &taken.buckets {
         say(&format!("{bucket} is this cluster's"))?;

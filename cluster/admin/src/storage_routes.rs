@@ -12,11 +12,12 @@ use axum::{
     http::{StatusCode, header},
     response::{IntoResponse as _, Response},
 };
-use cluster_raft::{ChangeError, Role};
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, Reply, Unread},
 };
+use cluster_raft::{ChangeError, Role};
+use cluster_store::{HandOver, ObjectId, PartName};
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
@@ -24,7 +25,6 @@ use proto::{
 };
 use serde::Deserialize;
 use state_storage::objects::Record;
-use storage_store::{HandOver, ObjectId, PartName};
 use tokio::time::{Instant, sleep};
 
 use crate::{
@@ -224,7 +224,7 @@ async fn remove(
 async fn status(
     State(admin): State<Arc<Admin>>,
     _: ApiRequest<Caller, Unread>,
-) -> Result<Json<storage_store::Status>, Error> {
+) -> Result<Json<cluster_store::Status>, Error> {
     Ok(Json(admin.store.status(&admin.answering().await).await?))
 }
 
@@ -245,7 +245,7 @@ async fn scrub(
 async fn take_over(
     State(admin): State<Arc<Admin>>,
     request: ApiRequest<Caller, Unread>,
-) -> Result<Json<storage_store::TakenOver>, Error> {
+) -> Result<Json<cluster_store::TakenOver>, Error> {
     let by = request.caller.name();
     tracing::info!(by, "taking over the buckets and folders of files");
     Ok(Json(admin.store.take_over(&admin.answering().await).await?))

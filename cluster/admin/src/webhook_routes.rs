@@ -7,7 +7,7 @@ use axum::{
     extract::{Path, State, rejection::PathRejection},
     response::NoContent,
 };
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };

@@ -1,6 +1,6 @@
 //! The callers that all parts share, with their rights. Chat and the library have their own.
 //!
-//! [`platform_http_core::endpoint`] shows how a route is declared.
+//! [`platform_http::endpoint`] shows how a route is declared.
 
 use std::ops::Deref;
 
@@ -8,7 +8,7 @@ use axum::{
     extract::{FromRef, FromRequestParts},
     http::request::Parts,
 };
-pub use platform_http_core::endpoint::*;
+pub use platform_http::endpoint::*;
 use proto::id::RoomName;
 
 use crate::{

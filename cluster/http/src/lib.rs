@@ -6,14 +6,14 @@
 //!
 //! Codemap: [`ApiState`] what handlers share; [`Caller`] authentication and grants; [`endpoint`]
 //! the rights of routes; [`rest`] the rate limits of callers. What needs no replicated state is
-//! re-exported from [`platform_http_core`].
+//! re-exported from [`platform_http`].
 
 mod caller;
 pub mod endpoint;
 pub mod rest;
 mod state;
 
-pub use platform_http_core::{
+pub use platform_http::{
     Clock, Error, LowerRole, body, client_address, endpoint::Names, error, files, handoff,
     idempotency, json, overloaded, path_prefix, rate_limit,
 };

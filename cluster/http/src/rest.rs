@@ -1,10 +1,10 @@
 //! The authentication and the rate limit of REST requests, beside all of
-//! [`platform_http_core::rest`].
+//! [`platform_http::rest`].
 
 use axum::http::request::Parts;
 use platform_auth::Claims;
-use platform_http_core::endpoint::RateLimit;
-pub use platform_http_core::rest::*;
+use platform_http::endpoint::RateLimit;
+pub use platform_http::rest::*;
 use tokio::time::Instant;
 
 use crate::{ApiState, Caller, Error, rate_limit::Limits};

@@ -9,8 +9,8 @@ use std::{
 };
 
 use axum::extract::FromRef;
+use cluster_log::LogClient;
 use platform_auth::Keys;
-use platform_log::LogClient;
 use proto::{
     application::LimitReached,
     error::{ErrorCode, NodeError},
@@ -122,7 +122,7 @@ impl ApiState {
             if error.code() == ErrorCode::ApplicationLimitReached
                 && let Some(reached) = LimitReached::from_message(&error.to_string())
             {
-                platform_log::count_limit_refusal(&reached);
+                cluster_log::count_limit_refusal(&reached);
             }
         })
     }

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use cluster_raft::{ClusterHandle, Member, Role};
-use mesh::{
+use cluster_log::{LogClient, SubmitError};
+use cluster_mesh::{
     join::{Arrival, Exchange},
     pki::{Authority, NodeKey, PkiError},
 };
+use cluster_raft::{ClusterHandle, Member, Role};
 use platform_auth::Reloadable;
-use platform_log::{LogClient, SubmitError};
 use proto::{error::NodeError, id::NodeId, level::Rule};
 use state_cluster::joins::{self, Claim, JoinCommand, Joins, Reject, TokenDigest};
 use tokio::{sync::mpsc, task::JoinSet, time::interval};

@@ -7,7 +7,7 @@ use aws_lc_rs::{
     digest, hmac,
     signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey},
 };
-use mesh::join::ChannelBinding;
+use cluster_mesh::join::ChannelBinding;
 
 const TOKEN_PREFIX: &str = "stoa1";
 /// Whoever answers at a peer's address gets a proof, and can try guesses against it offline.
@@ -165,7 +165,7 @@ pub(crate) fn unhex<const N: usize>(text: &str) -> Option<[u8; N]> {
 
 #[cfg(test)]
 mod tests {
-    use mesh::join::ChannelBinding;
+    use cluster_mesh::join::ChannelBinding;
 
     use super::{SharedSecret, Side, Token, TokenKind, is_signed, sha256};
 

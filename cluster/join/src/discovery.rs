@@ -3,11 +3,11 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use anyhow::{Context as _, bail, ensure};
-use cluster_raft::{Member, Role};
-use mesh::{
+use cluster_mesh::{
     join::{ChannelBinding, Client, Listener},
     pki::{Authority, Identity},
 };
+use cluster_raft::{Member, Role};
 use platform_auth::Reloadable;
 use tokio::{net::TcpListener, sync::watch, task::JoinSet, time::sleep};
 

@@ -4,8 +4,8 @@
 use std::{fs, io, time::Duration};
 
 use anyhow::{Context as _, bail};
+use cluster_mesh::{LinkConflict, Transport as _};
 use cluster_raft::{ClusterHandle, EMPTY_FOUNDER_FILE};
-use mesh::{LinkConflict, Transport as _};
 use tokio::time::sleep;
 
 use crate::settings::Local;
@@ -27,7 +27,7 @@ const LOOKS: u32 = 480;
 pub async fn refuse_founding_if_called(local: &Local) -> anyhow::Result<()> {
     let marker = local.dir.join(EMPTY_FOUNDER_FILE);
     let patience = if local.settings.has_secret() { PATIENCE_WITH_SECRET } else { PATIENCE };
-    if let Some(caller) = mesh::listen_for_members(local.mesh, patience).await {
+    if let Some(caller) = cluster_mesh::listen_for_members(local.mesh, patience).await {
         let written = fs::create_dir_all(&local.dir).and_then(|()| {
             fs::write(&marker, format!("{caller}\n"))?;
             fs::File::open(&local.dir)?.sync_all()

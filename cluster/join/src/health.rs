@@ -17,7 +17,7 @@ pub async fn serve_health(listener: TcpListener, reason: watch::Receiver<String>
         let message = reason.borrow().clone();
         let retry = Retry::After(Duration::from_secs(1));
         let error = NodeError { code: ErrorCode::NoLeader, message, retry };
-        async move { (close(), platform_http::Error::from(error)) }
+        async move { (close(), cluster_http::Error::from(error)) }
     };
     let routes = Router::new().route("/healthz", get(move || async move { (close(), "ok") }));
     let _never = axum::serve(BudgetedListener(listener), routes.fallback(unready)).await;

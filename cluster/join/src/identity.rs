@@ -9,7 +9,7 @@ use std::{
 };
 
 use anyhow::Context as _;
-use mesh::pki::{Authority, Identity, PkiError};
+use cluster_mesh::pki::{Authority, Identity, PkiError};
 use proto::id::NodeId;
 
 use crate::credential::random;

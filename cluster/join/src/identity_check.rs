@@ -9,8 +9,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use cluster_mesh::pki::{Authority, Identity, tidy_pem};
 use cluster_raft::{DataFault, ScrubReport, StartError};
-use mesh::pki::{Authority, Identity, tidy_pem};
 use proto::id::NodeId;
 
 use crate::credential::sha256;
@@ -90,7 +90,7 @@ impl IdentityFiles {
         let pem = |name: &str| tidy_pem(bytes(name));
         let fits = |certificate: &str, key: &str| {
             let identity = Identity::from_pem(&pem("ca.pem"), certificate, key);
-            identity.is_ok_and(|identity| mesh::check_identity(&identity, node).is_ok())
+            identity.is_ok_and(|identity| cluster_mesh::check_identity(&identity, node).is_ok())
         };
         if !fits(&pem("node.pem"), &pem("node.key")) {
             return vec!["node.pem", "node.key", "ca.pem", "node"];

@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
+use cluster_log::LogClient;
 use cluster_raft::ClusterHandle;
-use platform_log::LogClient;
 use proto::level::Rule;
 use state_cluster::joins::{self, JoinCommand, Joins};
 
@@ -40,7 +40,7 @@ pub(crate) async fn run(cluster: ClusterHandle, log: LogClient, has_offline_auth
 /// Makes this node's key the only one of its id, unless it is that or the level is too low.
 pub(crate) async fn pin_own_key(cluster: &ClusterHandle, log: &LogClient) -> anyhow::Result<()> {
     let node = cluster.node();
-    let key = cluster.quic().and_then(mesh::QuicTransport::public_key);
+    let key = cluster.quic().and_then(cluster_mesh::QuicTransport::public_key);
     let Some(key) = key.filter(|_| log.level().has(Rule::PinnedKeys)) else { return Ok(()) };
 
     let pinned = log.read(move |rows| joins::pinned_keys(rows).remove(&node)).await?;

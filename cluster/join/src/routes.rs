@@ -8,12 +8,12 @@ use axum::{
     http::StatusCode,
 };
 use cluster_admin::read_body;
-use platform_auth::Keys;
-use platform_http::{
+use cluster_http::{
     Authenticator, Caller, Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, Right, Unread},
     rest::PathParameters,
 };
+use platform_auth::Keys;
 use proto::{
     error::{ErrorCode, NodeError},
     level::Rule,

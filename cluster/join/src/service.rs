@@ -7,10 +7,10 @@ use std::{
 };
 
 use anyhow::{Context as _, ensure};
+use cluster_log::LogClient;
+use cluster_mesh::{join::Acceptor, pki::Authority};
 use cluster_raft::{ClusterHandle, Role, ScrubReport, StartError};
-use mesh::{join::Acceptor, pki::Authority};
 use platform_auth::Reloadable;
-use platform_log::LogClient;
 use state_cluster::joins;
 use tokio::{sync::OnceCell, time::sleep};
 

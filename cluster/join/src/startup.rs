@@ -3,8 +3,8 @@
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
+use cluster_mesh::pki::Identity;
 use cluster_raft::{Config, LinkConfig, Role, Start, StartError};
-use mesh::pki::Identity;
 use proto::id::NodeId;
 
 use crate::{
@@ -69,7 +69,7 @@ pub fn check(local: &Local) -> anyhow::Result<()> {
     if let Some(folder) = settings.certificates() {
         let node = settings.first_id();
         check_owner(dir, node)?;
-        return mesh::check_identity(&identity::load(folder)?, node).with_context(|| {
+        return cluster_mesh::check_identity(&identity::load(folder)?, node).with_context(|| {
             format!("cluster.certificates {} are not those of node {}", folder.display(), node.0)
         });
     }

@@ -8,13 +8,13 @@
 use std::time::Duration;
 
 use aws_lc_rs::hmac;
-use cluster_raft::ClusterHandle;
-use futures_util::{StreamExt as _, stream::FuturesUnordered};
-use mesh::{
+use cluster_log::LogClient;
+use cluster_mesh::{
     Transport as _,
     join::{Acceptor, Arrival, ChannelBinding, Client},
 };
-use platform_log::LogClient;
+use cluster_raft::ClusterHandle;
+use futures_util::{StreamExt as _, stream::FuturesUnordered};
 use proto::cluster::ClusterId;
 use tokio::time::sleep;
 

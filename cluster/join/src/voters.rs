@@ -6,8 +6,8 @@ use std::{
 };
 
 use anyhow::{Context as _, ensure};
+use cluster_log::LogClient;
 use cluster_raft::{ClusterHandle, Nodes, Role};
-use platform_log::LogClient;
 use proto::id::NodeId;
 use state_cluster::joins::{self, JoinCommand, Joins};
 use tokio::{

@@ -6,7 +6,7 @@
 //! leads. The [`Log`] below it finds the leader and resends what a deposed leader lost.
 //!
 //! ```
-//! use platform_log::LogClient;
+//! use cluster_log::LogClient;
 //! use proto::room::{RoomCommand, RoomSettings, command::RoomAction};
 //! use proto::{id::NodeId, time::LogTime};
 //! use state_machine::rooms::Rooms;

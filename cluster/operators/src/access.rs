@@ -160,7 +160,7 @@ const MODERATOR: &[(&str, Grants)] = &[
 /// logins use `as` only to name the account.
 pub(crate) fn acts_in_users_name(action: &str, query: Option<&str>) -> bool {
     let only_names = action.starts_with("GET ") || action.starts_with("DELETE /v1/sessions");
-    let pairs = platform_http::rest::pairs(query).unwrap_or_default();
+    let pairs = cluster_http::rest::pairs(query).unwrap_or_default();
     !only_names && pairs.iter().any(|(name, _)| name == "as")
 }
 

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use axum::{Json, extract::State, http::request::Parts};
-use platform_http::{
+use cluster_http::{
     Error, Maker, count_made,
     endpoint::{ApiCaller, ApiRequest, Created, Endpoint, Endpoints, PathParameters, Unread},
 };

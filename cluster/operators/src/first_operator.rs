@@ -9,13 +9,13 @@ use std::time::Duration;
 
 use axum::extract::State;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
+use cluster_http::{
+    Error,
+    endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints},
+};
 use platform_auth::{
     KeyGrant, Keys, Token,
     secret::{Secret, Secrets},
-};
-use platform_http::{
-    Error,
-    endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints},
 };
 use platform_protojson::{ProtoJson, pb};
 use proto::error::{ErrorCode, NodeError};

@@ -25,9 +25,9 @@ mod titles;
 use std::{fmt, ops::Deref, sync::Arc, time::Duration};
 
 use axum::{Router, extract::FromRef};
+use cluster_http::{ApiState, rate_limit::RequestLimits, rest::Endpoints};
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
-use platform_http::{ApiState, rate_limit::RequestLimits, rest::Endpoints};
 use platform_oidc::Provider;
 use platform_password::Hasher;
 use tokio::task::AbortHandle;

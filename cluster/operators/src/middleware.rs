@@ -6,12 +6,12 @@ use axum::{
     middleware::Next,
     response::{IntoResponse as _, Response},
 };
+use cluster_http::{
+    Error, LowerRole, Maker, Provenance, client_address, handoff::Origin, rate_limit::network_of,
+};
 use platform_auth::{
     KeyGrant, Token, VideoGrant,
     lineage::{Lineage, OperatorSource},
-};
-use platform_http::{
-    Error, LowerRole, Maker, Provenance, client_address, handoff::Origin, rate_limit::network_of,
 };
 use proto::error::{ErrorCode, NodeError};
 use state_operators::{audit_log::ActorKind, operators::Role};

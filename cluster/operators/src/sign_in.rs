@@ -3,12 +3,12 @@
 use std::net::IpAddr;
 
 use axum::{extract::State, http::request::Parts};
-use platform_http::{
+use cluster_http::{
     Error, client_address,
     endpoint::{Anonymous, ApiCaller, ApiRequest, Endpoint, Endpoints, Right, Unread},
     rate_limit::network_of,
 };
-use platform_log::Freshness;
+use cluster_log::Freshness;
 use platform_oidc::{Provider, Purpose, Ticket};
 use platform_protojson::{ProtoJson, pb};
 use proto::error::{ErrorCode, NodeError};

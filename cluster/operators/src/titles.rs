@@ -4,7 +4,7 @@
 //! and is erased with its thing.
 
 use axum::{Json, extract::State};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, Unread},
     rest::query_of,

@@ -3,12 +3,12 @@
 use std::{io, pin::pin, time::Duration};
 
 use bytes::Bytes;
+use cluster_mesh::{Channel, FrameReceiver, FrameSender, Mesh};
 use futures_util::{FutureExt as _, StreamExt as _, stream::FuturesUnordered};
-use mesh::{Channel, FrameReceiver, FrameSender, Mesh};
-use platform_http_core::Error;
+use platform_files::tus::Progress;
+use platform_http::Error;
 use proto::{error::ErrorCode, id::NodeId};
 use serde::{Serialize, de::DeserializeOwned};
-use storage_io::tus::Progress;
 use tokio::{
     sync::{Semaphore, SemaphorePermit},
     time::{sleep, timeout},
@@ -248,7 +248,10 @@ async fn outcome_of_copy(mut call: Call) -> io::Result<()> {
 }
 
 /// Sends a body. What has arrived of one that breaks off is delivered, without the final frame.
-async fn forward(body: &mut Pieces, mut sender: FrameSender) -> Result<(), mesh::LinkError> {
+async fn forward(
+    body: &mut Pieces,
+    mut sender: FrameSender,
+) -> Result<(), cluster_mesh::LinkError> {
     loop {
         match body.next().await {
             Some(Ok(piece)) if piece.is_empty() => {}

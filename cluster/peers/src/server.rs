@@ -2,12 +2,12 @@
 
 use std::{io, sync::Arc, time::Duration};
 
+use cluster_mesh::{Channel, FrameReceiver, FrameSender, LinkError, Mesh, NodeStream};
 use futures_util::{StreamExt as _, stream};
-use mesh::{Channel, FrameReceiver, FrameSender, LinkError, Mesh, NodeStream};
-use platform_http_core::Error;
+use platform_files::tus::Progress;
+use platform_http::Error;
 use proto::id::NodeId;
 use serde::{Serialize, de::DeserializeOwned};
-use storage_io::tus::Progress;
 use tokio::{sync::Semaphore, time::timeout};
 
 use crate::wire::{CopyFailure, Pieces, Refusal};

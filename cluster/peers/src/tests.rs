@@ -2,7 +2,7 @@
 
 use std::{future::pending, io, sync::Arc, time::Duration};
 
-use mesh::{Channel, MemoryNetwork, Mesh};
+use cluster_mesh::{Channel, MemoryNetwork, Mesh};
 use parking_lot::Mutex;
 use proto::id::NodeId;
 use tokio::time::{Instant, sleep};

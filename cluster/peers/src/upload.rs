@@ -8,7 +8,7 @@ use axum::{
     response::Response,
 };
 use futures_util::{StreamExt as _, TryStreamExt as _, future::BoxFuture};
-use platform_http_core::Error;
+use platform_http::Error;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::Pieces;

@@ -4,7 +4,7 @@ use std::{fmt::Display, io, time::Duration};
 
 use bytes::Bytes;
 use futures_util::stream::BoxStream;
-use platform_http_core::Error;
+use platform_http::Error;
 use proto::error::{ErrorCode, NodeError, Retry};
 use serde::{Deserialize, Serialize};
 

@@ -16,11 +16,11 @@ use std::{
 };
 
 use bytes::Bytes;
+use cluster_mesh::pki::{Authority, Identity};
 use cluster_raft::{
     ClusterHandle, Config, Event, LinkConfig, LogEvents, Member, Role, Start, StateMachine,
     Unreadable, start,
 };
-use mesh::pki::{Authority, Identity};
 use proto::{
     id::NodeId,
     level::Level,

@@ -10,8 +10,8 @@ use std::{
     time::Duration,
 };
 
+use cluster_mesh::{Peers, QuicTransport, RpcClient, Service, Transport as _};
 use futures_util::future::join_all;
-use mesh::{Peers, QuicTransport, RpcClient, Service, Transport as _};
 use parking_lot::{Mutex, MutexGuard};
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};

@@ -2,8 +2,8 @@
 
 use std::{sync::Arc, time::Duration};
 
+use cluster_mesh::Mesh;
 use conditions::{Condition, MINUTE};
-use mesh::Mesh;
 use openraft::async_runtime::watch::WatchReceiver;
 use proto::id::NodeId;
 use tokio::time::sleep;

@@ -2,7 +2,7 @@
 
 use std::{net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
-use mesh::{Connect, MemoryNetwork, PinnedKeys, pki::Identity};
+use cluster_mesh::{Connect, MemoryNetwork, PinnedKeys, pki::Identity};
 use proto::{id::NodeId, store::View};
 
 use crate::{Timing, clock::TimeSource, level::LevelOptions, log, member::Member, store};

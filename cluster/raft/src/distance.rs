@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use mesh::Mesh;
+use cluster_mesh::Mesh;
 use parking_lot::Mutex;
 use proto::id::NodeId;
 

@@ -10,7 +10,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use mesh::Mesh;
+use cluster_mesh::Mesh;
 use openraft::{
     Instant as _, ServerState,
     async_runtime::watch::WatchReceiver,

@@ -2,7 +2,7 @@
 
 use std::{io, path::PathBuf};
 
-use mesh::QuicError;
+use cluster_mesh::QuicError;
 
 use crate::{level::Incompatible, log::LogError, store::StoreError};
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use mesh::{LinkError, RpcClient, Service};
+use cluster_mesh::{LinkError, RpcClient, Service};
 use proto::{id::NodeId, level::Level};
 use serde::{Deserialize, Serialize};
 

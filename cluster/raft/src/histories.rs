@@ -5,7 +5,7 @@
 
 use std::{io, sync::Arc, time::Duration};
 
-use mesh::{Mesh, Service};
+use cluster_mesh::{Mesh, Service};
 use parking_lot::Mutex;
 use proto::id::NodeId;
 use tokio::time::Instant;

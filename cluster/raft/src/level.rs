@@ -16,7 +16,7 @@ use std::{
     time::Duration,
 };
 
-use mesh::Transport;
+use cluster_mesh::Transport;
 use proto::{
     level::Level,
     store::{Batch, View, space},

@@ -12,7 +12,7 @@ use std::{
     time::Duration,
 };
 
-use mesh::RpcClient;
+use cluster_mesh::RpcClient;
 use openraft::{
     ChangeMembers, RaftMetrics,
     async_runtime::watch::WatchReceiver,

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use mesh::{ConnectionClass, FrameReceiver, FrameSender, LinkError, RpcClient, Service};
+use cluster_mesh::{ConnectionClass, FrameReceiver, FrameSender, LinkError, RpcClient, Service};
 use tokio::{
     sync::{mpsc, watch},
     task::JoinHandle,

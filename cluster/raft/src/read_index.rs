@@ -12,7 +12,7 @@ use crate::{raft::Raft, watches::MAJORITY_WITHIN};
 const RECENT_WITHIN: Duration = Duration::from_millis(150);
 
 /// When the majority must have confirmed the leader. It is the request of
-/// [`mesh::Service::ReadIndex`].
+/// [`cluster_mesh::Service::ReadIndex`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Freshness {
     /// After the request, which costs a round of heartbeats.

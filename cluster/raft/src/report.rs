@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use mesh::RpcClient;
+use cluster_mesh::RpcClient;
 use openraft::async_runtime::watch::WatchReceiver;
 use proto::id::NodeId;
 use tokio::{

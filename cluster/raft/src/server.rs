@@ -12,11 +12,11 @@ use std::{
 
 use background::PacedWriter;
 use bytes::Bytes;
+use cluster_mesh::{FrameReceiver, FrameSender, LinkError, Mesh, Service};
 use futures_util::{
     StreamExt,
     stream::{self, FuturesOrdered},
 };
-use mesh::{FrameReceiver, FrameSender, LinkError, Mesh, Service};
 use openraft::{
     Snapshot,
     errors::ClientWriteError,

@@ -9,8 +9,8 @@ use std::{
     },
 };
 
+use cluster_mesh::{Incoming, Mesh, QuicTransport, RpcClient, Transport};
 use futures_util::future::BoxFuture;
-use mesh::{Incoming, Mesh, QuicTransport, RpcClient, Transport};
 use openraft::{async_runtime::watch::WatchReceiver, vote::RaftLeaderId};
 use proto::level::Level;
 use tokio::sync::{Mutex, mpsc, watch};

@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use mesh::{RpcClient, Service};
+use cluster_mesh::{RpcClient, Service};
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::{
     sync::watch,

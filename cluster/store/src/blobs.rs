@@ -4,6 +4,7 @@ use std::{io, ops::Range, path::Path, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
+use platform_files::disk;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
@@ -11,7 +12,6 @@ use proto::{
 use state_chat_effects::files::Variant;
 use state_machine::blobs::{BlobCommand, Blobs, Place};
 use state_storage::objects::{Object, ObjectId, Part, Record};
-use storage_io::disk;
 use storage_peers::Pieces;
 use tokio::{
     fs::{self, File},

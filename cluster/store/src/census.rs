@@ -12,7 +12,7 @@ use std::{
     time::Duration,
 };
 
-use platform_log::LogClient;
+use cluster_log::LogClient;
 use proto::{error::NodeError, id::NodeId};
 use state_storage::objects::{self, Collection, Object};
 use tokio::{sync::Mutex, time::Instant};

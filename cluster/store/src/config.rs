@@ -2,9 +2,9 @@
 
 use std::{path::PathBuf, time::Duration};
 
+use platform_files::Bucket;
 use serde::{Deserialize, Serialize};
 use state_storage::objects::Collection;
-use storage_io::Bucket;
 
 /// The row of a file in chat lists no more nodes.
 const COPIES_MAX: usize = state_chat_effects::files::NODES_MAX;

@@ -20,12 +20,12 @@ use std::{
 };
 
 use conditions::Condition;
-use proto::id::NodeId;
-use state_storage::objects::{Collection, Object, ObjectId, Part, PartName};
-use storage_io::{
+use platform_files::{
     checked::{BlockSums, UNSUMMED_BYTES_MAX},
     disk,
 };
+use proto::id::NodeId;
+use state_storage::objects::{Collection, Object, ObjectId, Part, PartName};
 use tokio::fs::{self, File};
 
 use crate::{VolumeSettings, config::VolumeKeys, disk_watch::DiskWatch};

@@ -46,11 +46,11 @@ mod write;
 
 use std::{path::PathBuf, sync::Arc};
 
-use mesh::Mesh;
-use platform_log::LogClient;
+use cluster_log::LogClient;
+use cluster_mesh::Mesh;
+use platform_files::OwnCluster;
 use proto::id::NodeId;
 pub use state_storage::objects::{Collection, Object, ObjectId, Part, PartName};
-use storage_io::OwnCluster;
 use storage_peers::Peers;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -133,7 +133,7 @@ impl Store {
             id: log.node(),
             log: log.clone(),
             mesh: mesh.clone(),
-            peers: Peers::new(mesh.clone(), mesh::Channel::Storage),
+            peers: Peers::new(mesh.clone(), cluster_mesh::Channel::Storage),
             presence: Presence::new(),
             departures: Departures::default(),
             regions: Regions::default(),

@@ -14,8 +14,8 @@ use std::{
 
 use bytes::Bytes;
 use parking_lot::Mutex;
+use platform_files::checked::{BlockSums, CheckedFile, SumsSource};
 use state_storage::objects::{Part, PartName};
-use storage_io::checked::{BlockSums, CheckedFile, SumsSource};
 
 use crate::{Volume, verify::may_be_damage};
 

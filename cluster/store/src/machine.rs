@@ -15,8 +15,8 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
+use platform_files::NodeRole;
 use serde::{Deserialize, Serialize};
-use storage_io::NodeRole;
 
 const FILE: &str = "machine";
 /// The kernel's `addr_assign_type` of an address that is built into the card.

@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeSet, io, time::Duration};
 
-use platform_log::LogClient;
+use cluster_log::LogClient;
 use proto::level::Rule;
 use state_storage::objects::{self, Collection};
 use tokio::time::sleep_until;

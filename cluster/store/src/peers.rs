@@ -6,13 +6,13 @@
 use std::{collections::BTreeSet, io, ops::Range, sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use mesh::{Channel, LinkError};
+use cluster_mesh::{Channel, LinkError};
+use platform_files::tus::Chunk;
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
 use state_chat_effects::files::{self, Address, FileId, Variant};
 use state_machine::blobs::Place;
 use state_storage::objects::{Collection, Object, ObjectId, Part, PartName, Record};
-use storage_io::tus::Chunk;
 use storage_peers::{Exchange, Patience, Peers};
 use tokio::time::timeout;
 

@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use mesh::Mesh;
+use cluster_mesh::Mesh;
 use parking_lot::Mutex;
 use proto::id::NodeId;
 use tokio::time::Instant;

@@ -4,16 +4,16 @@ use std::{io, iter, ops::Range, path::Path, pin::pin, sync::Arc, time::Duration}
 
 use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use platform_files::{
+    checked::{BlockSummer, BlockSums, UNSUMMED_BYTES_MAX},
+    disk,
+};
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
 };
 use state_machine::blobs::Place;
 use state_storage::objects::{Object, ObjectId, Part, PartName, Record};
-use storage_io::{
-    checked::{BlockSummer, BlockSums, UNSUMMED_BYTES_MAX},
-    disk,
-};
 use storage_peers::Pieces;
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;

@@ -12,8 +12,8 @@ use std::{
 };
 
 use parking_lot::Mutex;
+use platform_files::disk;
 use proto::error::{ErrorCode, NodeError, Retry};
-use storage_io::disk;
 use tokio::{sync::Semaphore, time::timeout};
 
 use crate::failures::count_refusal;

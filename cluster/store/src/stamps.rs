@@ -6,9 +6,10 @@
 
 use std::{collections::BTreeSet, io, time::Duration};
 
+use cluster_log::LogClient;
 use futures_util::future::join_all;
 use parking_lot::Mutex;
-use platform_log::LogClient;
+use platform_files::{Bucket, LEASE_READ_EVERY, LeaseState, NodeRole, Ownership};
 use proto::{
     backoff::Backoff,
     cluster::{ClusterId, ClusterIdentity},
@@ -20,7 +21,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_machine::dates::rfc3339;
 use state_storage::objects::{self, Collection, ObjectId, PartName, Record};
-use storage_io::{Bucket, LEASE_READ_EVERY, LeaseState, NodeRole, Ownership};
 use tokio::{
     fs,
     time::{Instant, sleep, timeout},

@@ -5,11 +5,11 @@ use std::{collections::BTreeMap, io, os::unix::fs::MetadataExt as _, sync::Arc, 
 
 use futures_util::TryStreamExt as _;
 use parking_lot::Mutex;
-use state_storage::objects::{Object, ObjectId, Part, PartName};
-use storage_io::{
+use platform_files::{
     checked::{BlockSummer, BlockSums, UNSUMMED_BYTES_MAX},
     disk,
 };
+use state_storage::objects::{Object, ObjectId, Part, PartName};
 use tokio::{
     fs::{self, File},
     sync::{Semaphore, watch},

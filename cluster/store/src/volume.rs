@@ -8,8 +8,9 @@ use std::{
     time::Duration,
 };
 
-use mesh::Channel;
+use cluster_mesh::Channel;
 use parking_lot::Mutex;
+use platform_files::Bucket;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
@@ -17,7 +18,6 @@ use proto::{
 };
 use state_machine::Domain;
 use state_storage::objects::{self, Collection, ObjectId, PartName, Record};
-use storage_io::Bucket;
 use storage_peers::Peers;
 use tokio::time::timeout;
 

@@ -3,9 +3,9 @@
 
 use std::{io, sync::Arc};
 
+use platform_files::disk;
 use proto::{error::NodeError, id::NodeId};
 use state_storage::objects::{Object, ObjectId, Part, Record};
-use storage_io::disk;
 use tokio::fs::File;
 
 use crate::{

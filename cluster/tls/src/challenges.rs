@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use aws_lc_rs::digest::{SHA256, digest};
-use platform_log::LogClient;
+use cluster_log::LogClient;
 use rcgen::{CertificateParams, CustomExtension, KeyPair, PKCS_ECDSA_P256_SHA256};
 use rustls::{crypto::aws_lc_rs::sign::any_supported_type, sign::CertifiedKey};
 use state_cluster::certificates::{AcmeOrder, Challenge, Progress};

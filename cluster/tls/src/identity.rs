@@ -3,7 +3,7 @@
 use std::{fs, path::Path, sync::Arc};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
-use mesh::pki::tidy_pem;
+use cluster_mesh::pki::tidy_pem;
 use proto::time::LogTime;
 use rustls::{
     crypto::aws_lc_rs::sign::any_supported_type,

@@ -2,6 +2,7 @@
 
 use std::{future::ready, time::Duration};
 
+use cluster_log::LogClient;
 use hyper::{
     Request, Response, StatusCode, header,
     http::{self, uri::Authority},
@@ -9,7 +10,6 @@ use hyper::{
     service::service_fn,
 };
 use hyper_util::rt::TokioIo;
-use platform_log::LogClient;
 use tokio::{
     net::{TcpListener, TcpStream},
     task::JoinSet,

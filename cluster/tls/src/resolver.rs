@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use arc_swap::ArcSwapOption;
-use platform_log::LogClient;
+use cluster_log::LogClient;
 use rustls::{
     pki_types::UnixTime,
     server::{ClientHello, ResolvesServerCert},

@@ -1,11 +1,11 @@
 //! The REST API under `/v1/callbacks`, for back ends and administrators.
 
 use axum::extract::{FromRef, State};
-use im_server::{Chat, rest::ChatCaller};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use im_server::{Chat, rest::ChatCaller};
 use platform_protojson::{ProtoJson, pb};
 use proto::error::{ErrorCode, NodeError};
 use serde_json::json;

@@ -2,9 +2,9 @@
 
 use std::{collections::VecDeque, sync::OnceLock, time::Duration};
 
+use cluster_log::LogClient;
 use parking_lot::Mutex;
 use platform_auth::{Keys, Reloadable};
-use platform_log::LogClient;
 use platform_protojson::pb;
 use platform_traces::Span;
 use reqwest::{

@@ -15,10 +15,10 @@ mod wire;
 
 use std::sync::Arc;
 
+use cluster_http::rest::Endpoints;
+use cluster_mesh::Channel;
 use im_server::ServiceContext;
 use live_core::back_end::BackEnd;
-use mesh::Channel;
-use platform_http::rest::Endpoints;
 use tokio::task::JoinHandle;
 
 use self::service::Service;

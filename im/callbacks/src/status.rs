@@ -2,9 +2,9 @@
 
 use std::{cmp::Reverse, sync::Arc, time::Duration};
 
+use cluster_log::LogClient;
+use cluster_mesh::{Channel, Mesh, NodeStream};
 use futures_util::future::join_all;
-use mesh::{Channel, Mesh, NodeStream};
-use platform_log::LogClient;
 use platform_protojson::pb::{self, Json as _};
 use proto::{error::NodeError, id::NodeId};
 use state_chat_effects::callbacks::{self, Subscription};

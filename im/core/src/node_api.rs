@@ -4,7 +4,7 @@
 //! over another bounded queue in log order. The gateway depends on neither the log nor the cluster.
 
 use bytes::Bytes;
-use platform_http::Error;
+use cluster_http::Error;
 use proto::{
     id::NodeId,
     im::{Answer, ChatCommand, ChatEvent, ChatReply, Query, reject::Reject},
@@ -75,7 +75,7 @@ pub enum Request {
         /// The command and its actor.
         command: Box<ChatCommand>,
         /// The makers behind it, if it makes a login or schedules a message.
-        provenance: platform_http::Provenance,
+        provenance: cluster_http::Provenance,
         /// The reply's destination.
         back: CommandReply,
         /// The span of the HTTP request that it came from.

@@ -9,13 +9,13 @@ use std::{
     sync::Arc,
 };
 
+use cluster_store::Volume;
 use jiff::{Timestamp, tz::TimeZone};
 use proto::{
     error::{ErrorCode, NodeError},
     time::LogTime,
 };
 use serde_json::Value;
-use storage_store::Volume;
 use zip::{CompressionMethod, DateTime, ZipWriter, write::SimpleFileOptions};
 
 type Writer = ZipWriter<BufWriter<File>>;

@@ -2,16 +2,16 @@
 
 use std::{path::Path, sync::Arc};
 
-use platform_log::{
+use cluster_log::{
     LogClient,
     jobs::{Attempt, AttemptEnd, Worker},
 };
+use cluster_store::{ObjectId, Redundancy, Volume};
+use platform_files::disk;
 use proto::error::NodeError;
 use state_chat_effects::files::{FileId, Media, Part, Stored, Variant};
 use state_chat_services::exports::{self, ExportCommand, ExportId, Exports, Stage, WriteExport};
 use state_storage::objects::Record;
-use storage_io::disk;
-use storage_store::{ObjectId, Redundancy, Volume};
 use tokio::sync::Semaphore;
 
 use crate::{

@@ -25,10 +25,10 @@ mod writings;
 
 use std::sync::Arc;
 
+use cluster_http::rest::Endpoints;
+use cluster_log::jobs::Runner;
+use cluster_store::{Collection, Store};
 use im_server::ServiceContext;
-use platform_http::rest::Endpoints;
-use platform_log::jobs::Runner;
-use storage_store::{Collection, Store};
 
 pub use self::account::Section;
 use self::job::ExportWorker;

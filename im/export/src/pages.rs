@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use platform_log::LogClient;
+use cluster_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError},
     im::UserId,

@@ -1,12 +1,12 @@
 //! Asking for an export, and for how far it is.
 
 use axum::extract::{FromRef, State};
-use im_core::requests;
-use im_server::{Chat, ServiceContext, rest::ChatCaller};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use im_core::requests;
+use im_server::{Chat, ServiceContext, rest::ChatCaller};
 use platform_protojson::{ProtoJson, pb};
 use proto::error::{ErrorCode, NodeError};
 use state_chat_effects::files::{Address, File};

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use cluster_store::{ObjectId, Volume};
 use futures_util::TryStreamExt as _;
 use proto::{
     error::{ErrorCode, NodeError},
@@ -11,7 +12,6 @@ use proto::{
 use serde_json::{Value, json};
 use state_chat_effects::files::{self, File, Position};
 use state_storage::objects::{self, Record};
-use storage_store::{ObjectId, Volume};
 
 use crate::{
     archive::disk_failure,

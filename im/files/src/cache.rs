@@ -7,10 +7,10 @@ use std::{
     sync::Arc,
 };
 
+use cluster_store::{CachedCopy, ObjectId};
 use parking_lot::Mutex;
+use platform_files::{checked::BlockSums, disk};
 use state_chat_effects::files::{Address, FileId, Variant};
-use storage_io::{checked::BlockSums, disk};
-use storage_store::{CachedCopy, ObjectId};
 use tokio::fs;
 
 /// Files that are being fetched at once; others are passed through uncached.

@@ -6,10 +6,10 @@ use std::{
     time::Duration,
 };
 
+use cluster_store::{Collection, VolumeSettings};
+use platform_files::{Bucket, S3};
 use serde::{Deserialize, Serialize};
 use state_chat_effects::files::Lifetimes;
-use storage_io::{Bucket, S3};
-use storage_store::{Collection, VolumeSettings};
 
 const MIB: u64 = 1 << 20;
 const DAY_S: u64 = 86_400;
@@ -103,7 +103,7 @@ impl Config {
     /// The bucket's settings are invalid.
     pub fn volume(
         &self,
-        storage: &storage_store::Config,
+        storage: &cluster_store::Config,
         data: &Path,
     ) -> Result<VolumeSettings, ConfigError> {
         let usual_folder = data.join(Collection::Files.name());

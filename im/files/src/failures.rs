@@ -2,17 +2,17 @@
 
 use std::{collections::VecDeque, fmt::Display, io};
 
+use cluster_http::Error;
+use cluster_log::LogClient;
+use cluster_store::Operation;
 use parking_lot::Mutex;
-use platform_http::Error;
-use platform_log::LogClient;
+use platform_files::tus;
 use proto::{
     error::{ErrorCode, NodeError},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
 use state_chat_effects::files::FileId;
-use storage_io::tus;
-use storage_store::Operation;
 
 /// Failures that a node remembers.
 pub(crate) const FAILURES_MAX: usize = 100;
@@ -52,7 +52,7 @@ pub(crate) struct Failure {
 
 impl Failure {
     /// A failure of the store, if it is about a file in chat.
-    pub(crate) fn of_store(failure: storage_store::Failure) -> Option<Self> {
+    pub(crate) fn of_store(failure: cluster_store::Failure) -> Option<Self> {
         let step = match failure.operation {
             Operation::Copy | Operation::Verify => Step::Copy,
             Operation::Read => Step::Download,

@@ -2,12 +2,12 @@
 
 use std::{io, ops::Range, path::PathBuf, sync::Arc, time::Duration};
 
+use cluster_store::{CachedCopy, Object, ObjectId};
+use platform_files::checked::BlockSums;
 use proto::{error::NodeError, id::NodeId};
 use state_chat_effects::files::{Address, FileId, Part};
 use state_machine::blobs::Place;
-use storage_io::checked::BlockSums;
 use storage_peers::Pieces;
-use storage_store::{CachedCopy, Object, ObjectId};
 use tokio::time::timeout;
 
 use crate::service::Service;

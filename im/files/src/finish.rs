@@ -5,12 +5,12 @@
 
 use std::{io, path::Path};
 
+use cluster_http::Error;
+use cluster_store::{ObjectId, Placement, Redundancy};
 use im_server::review;
-use platform_http::Error;
+use platform_files::{disk, tus::Writer};
 use proto::error::{ErrorCode, NodeError};
 use state_chat_effects::files::{Address, File, FileCommand, FileId, Media, Part, Stored, Variant};
-use storage_io::{disk, tus::Writer};
-use storage_store::{ObjectId, Placement, Redundancy};
 use tokio::fs;
 
 use crate::{
@@ -140,7 +140,7 @@ impl Service {
     /// Has other nodes copy the file; `None`: it is in the bucket instead.
     async fn place(&self, upload: &File, parts: &[Part]) -> Result<Option<Placement>, NodeError> {
         let id = ObjectId::from(upload.id);
-        let parts: Vec<storage_store::Part> = parts.iter().map(Into::into).collect();
+        let parts: Vec<cluster_store::Part> = parts.iter().map(Into::into).collect();
 
         if upload.uses_bucket && self.volume.writable_bucket().is_some() {
             return self.volume.upload(&id, &parts).await.map(|()| None);

@@ -24,9 +24,9 @@ mod upload;
 
 use std::{path::PathBuf, sync::Arc};
 
+use cluster_http::rest::Endpoints;
+use cluster_store::Store;
 use im_server::ServiceContext;
-use platform_http::rest::Endpoints;
-use storage_store::Store;
 
 pub use self::config::{Config, ConfigError, Limits};
 use self::service::Service;

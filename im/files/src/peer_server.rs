@@ -2,11 +2,11 @@
 
 use std::{sync::Arc, time::Duration};
 
-use mesh::{Channel, LinkError};
+use cluster_mesh::{Channel, LinkError};
+use cluster_store::{FilesRequest, ObjectId};
+use platform_files::disk;
 use serde::{Deserialize, Serialize};
-use storage_io::disk;
 use storage_peers::Exchange;
-use storage_store::{FilesRequest, ObjectId};
 use tokio::time::timeout;
 
 use crate::{

@@ -2,17 +2,17 @@
 
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
+use cluster_http::Error;
+use cluster_mesh::Channel;
+use cluster_store::{Collection, Store, Volume};
 use im_server::ServiceContext;
-use mesh::Channel;
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
-use platform_http::Error;
+use platform_files::tus::Uploads;
 use proto::{error::ErrorCode, id::NodeId};
 use state_chat_effects::files::{self, File, FileCommand, FileId, Part, Tombstone};
 use state_storage::objects;
-use storage_io::tus::Uploads;
 use storage_peers::Peers;
-use storage_store::{Collection, Store, Volume};
 use tokio::sync::Semaphore;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 

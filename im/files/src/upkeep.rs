@@ -3,9 +3,9 @@
 
 use std::{io, sync::Arc, time::Duration};
 
-use platform_log::{Subscription, Update};
+use cluster_log::{Subscription, Update};
+use cluster_store::stems_in;
 use state_chat_effects::files::{self, FileEvent, FileId, Files, Tombstone};
-use storage_store::stems_in;
 use tokio::{sync::Notify, time::timeout};
 
 use crate::{

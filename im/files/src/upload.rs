@@ -1,7 +1,12 @@
 //! Uploads from their creation to their last byte, at whichever node a request arrives.
 
-use platform_http::Error;
-use platform_log::Demand;
+use cluster_http::Error;
+use cluster_log::Demand;
+use cluster_store::FilesRequest;
+use platform_files::{
+    disk,
+    tus::{self, Bounds, Chunk, Creation, Progress, Writer},
+};
 use proto::{
     error::{ErrorCode, NodeError},
     im::UserId,
@@ -9,12 +14,7 @@ use proto::{
 use state_chat_effects::files::{
     File, FileCommand, FileId, NAME_BYTES_MAX, NewFile, Stage, Tombstone, Upload,
 };
-use storage_io::{
-    disk,
-    tus::{self, Bounds, Chunk, Creation, Progress, Writer},
-};
 use storage_peers::Pieces;
-use storage_store::FilesRequest;
 
 use crate::{
     failures::{Step, from_tus},

@@ -43,9 +43,9 @@ mod unread;
 
 use std::{fmt, sync::Arc};
 
+use cluster_http::rest::Endpoints;
+use cluster_log::jobs::Runner;
 use im_server::ServiceContext;
-use platform_http::rest::Endpoints;
-use platform_log::jobs::Runner;
 use tokio_util::sync::CancellationToken;
 
 pub use self::{

@@ -4,10 +4,10 @@
 
 use std::time::Duration;
 
+use cluster_http::Error;
+use cluster_log::jobs::{Attempt, AttemptEnd, Worker};
 use futures_util::future::join_all;
 use notify_providers::{Action, Alert, Event, Notification, Outcome, Preview, Provider, Providers};
-use platform_http::Error;
-use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::{error::NodeError, id::StreamName};
 use state_chat_services::push::{Address, Kind};
 use state_machine::jobs::Job;

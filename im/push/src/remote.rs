@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use mesh::{Channel, NodeStream};
-use platform_http::Error;
+use cluster_http::Error;
+use cluster_mesh::{Channel, NodeStream};
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,

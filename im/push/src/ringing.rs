@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use platform_log::Update;
+use cluster_log::Update;
 use state_chat_services::chat_invitations::{
     ChatInvitations,
     calls::{ChatCallEvent, MESSAGE_KIND},

@@ -2,11 +2,11 @@
 
 use std::{ops::Deref, sync::Arc};
 
+use cluster_http::Error;
 use conditions::Condition;
 use im_server::{DeviceProber, ServiceContext};
 use notify_providers::{Providers, Setup};
 use platform_auth::{Reloadable, secret::Secret};
-use platform_http::Error;
 use proto::error::{ErrorCode, NodeError};
 use state_chat_services::push::{self, PushCommand};
 use tokio::sync::Mutex;

@@ -1,10 +1,10 @@
 //! System messages to live chats.
 
+use cluster_http::Error;
 use im_core::{
     live_chat::{ANSWER_AFTER_MAX, LiveChatError},
     wire::pb,
 };
-use platform_http::Error;
 use proto::{
     id::RoomName,
     im::{ChatAction, ChatCommand, LiveChatAction, LiveChatId},

@@ -2,9 +2,9 @@
 //! reach. That is checked before a callback or the log hears of the request, and so are the
 //! application's state and limits, and the owners of the files that it names.
 
+use cluster_http::{Error, Reach};
+use cluster_log::Demand;
 use im_core::requests::ChatRequest;
-use platform_http::{Error, Reach};
-use platform_log::Demand;
 use proto::{
     application::claimant,
     error::ErrorCode,

@@ -1,7 +1,7 @@
 //! Follows who enters and leaves calls, because their guests read the chat only from inside.
 
+use cluster_log::Update;
 use platform_auth::Claims;
-use platform_log::Update;
 use proto::{
     id::{Identity, RoomName},
     im::LiveChatId,

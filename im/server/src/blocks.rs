@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use cluster_http::Error;
+use cluster_log::LogClient;
 use im_core::hub::{BlockCache, Hub};
-use platform_http::Error;
-use platform_log::LogClient;
 use proto::im::{Answer, ChatEvent, ConversationId, Entity, Query, QueryKind, UserId};
 use state_chat::ChatRows;
 

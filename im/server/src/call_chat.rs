@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
+use cluster_http::Error;
 use im_core::live_chat::{ANSWER_AFTER_MAX, LiveChatError, LiveChats};
-use platform_http::Error;
 use proto::im::{Answer, LiveChatId, Query, query::QueryKind};
 use state_machine::{chat::EndLiveChat, jobs::JobId};
 use tokio::time::{Instant, sleep};

@@ -1,7 +1,7 @@
 //! Tells the sockets of a conversation's members about its call.
 
+use cluster_log::Update;
 use im_core::wire::pb;
-use platform_log::Update;
 use state_chat_services::chat_invitations::{
     ChatInvitations,
     calls::{Call, Outcome},

@@ -6,6 +6,9 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
+use cluster_http::{
+    ApiState, Error, Provenance, idempotency::IdempotencyCache, rate_limit::RequestLimits,
+};
 use im_core::{
     config::{Config, Limits, Secret},
     hub::Hub,
@@ -21,9 +24,6 @@ use im_core::{
 };
 use parking_lot::Mutex;
 use platform_auth::{Claims, Reloadable, secret::Secrets};
-use platform_http::{
-    ApiState, Error, Provenance, idempotency::IdempotencyCache, rate_limit::RequestLimits,
-};
 use platform_password::Hasher;
 use proto::{
     error::{ErrorCode, NodeError},
@@ -120,7 +120,7 @@ impl Chat {
         let log = shared.log.clone();
         let links = Links::new(secrets, move || clock.now())
             .with_generations(move |file| link_generation(&log, file))
-            .under(move || platform_http::path_prefix::current_or(&prefix));
+            .under(move || cluster_http::path_prefix::current_or(&prefix));
         let hub = Hub::new(config.offline_after)
             .with_links(links.clone())
             .with_blocks(block_cache(shared.log.clone()));

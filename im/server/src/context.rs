@@ -2,10 +2,10 @@
 
 use std::path::PathBuf;
 
-use mesh::Mesh;
+use cluster_http::{ApiState, Error};
+use cluster_log::LogClient;
+use cluster_mesh::Mesh;
 use platform_auth::{Keys, Reloadable, secret::Secrets};
-use platform_http::{ApiState, Error};
-use platform_log::LogClient;
 use proto::error::NodeError;
 use state_machine::Domain;
 

@@ -5,9 +5,9 @@
 
 use std::{sync::Arc, time::Duration};
 
+use cluster_mesh::{Channel, Mesh, NodeStream};
 use futures_util::future::join_all;
 use im_core::resume_buffer::ResumeBuffer;
-use mesh::{Channel, Mesh, NodeStream};
 use proto::{
     id::NodeId,
     im::id::{DeviceId, UserId},

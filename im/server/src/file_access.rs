@@ -1,8 +1,8 @@
 //! Which uploaded files a request may name. Readers get links to all that a message or a profile
 //! names, so a user names only their own files, those of the back end, and those that they forward.
 
-use platform_http::Error;
-use platform_log::LogClient;
+use cluster_http::Error;
+use cluster_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{Actor, ChatCommand, UserId},

@@ -2,6 +2,8 @@
 
 use std::convert::Infallible;
 
+use cluster_http::{Error, Reach};
+use cluster_log::Update;
 use im_core::{
     live_chat::{
         ChatMember, ViewerPass,
@@ -10,8 +12,6 @@ use im_core::{
     requests,
     wire::pb,
 };
-use platform_http::{Error, Reach};
-use platform_log::Update;
 use proto::{im::LiveChatId, store::View};
 use state_chat_services::{
     audience::Person,

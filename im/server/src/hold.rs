@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
+use cluster_http::{Error, Provenance};
 use im_core::{
     node_api::RequestError, requests::output, resume_buffer::ResumeBuffer,
     wire::pb::server_frame::Body,
 };
-use platform_http::{Error, Provenance};
 use proto::{
     error::NodeError,
     im::{

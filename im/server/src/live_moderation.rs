@@ -2,11 +2,11 @@
 
 use std::{collections::BTreeMap, convert::Infallible, time::Duration};
 
+use cluster_log::Update;
 use im_core::{
     live_chat::{HostProof, LiveChats},
     wire::pb,
 };
-use platform_log::Update;
 use prost::Message as _;
 use proto::{id::RoomName, im::LiveChatId};
 use state_streams::chat_moderation::{self, ChatModeration, ChatModerationEvent, Pin};

@@ -1,13 +1,13 @@
 //! The viewers of streams in live chats. A pass admits while its broadcast is on air and its viewer
 //! is not banned from the stream, and those who have joined with it leave when that ends.
 
+use cluster_http::Error;
+use cluster_log::Update;
 use im_core::live_chat::{AccessProof, ChatMember, ViewerPass};
 use platform_auth::{
     AuthError, Claims,
     viewing::{self, Viewing},
 };
-use platform_http::Error;
-use platform_log::Update;
 use proto::{egress::Egress, error::ErrorCode, id::RoomName, im::LiveChatId};
 use state_machine::egress::Egresses;
 use state_streams::{

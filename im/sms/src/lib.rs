@@ -39,11 +39,11 @@ mod voice;
 use std::{sync::Arc, time::Duration};
 
 use axum::extract::FromRef;
+use cluster_http::{Error, rest::Endpoints};
+use cluster_log::jobs::Runner;
 use im_server::{Chat, ServiceContext};
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
-use platform_http::{Error, rest::Endpoints};
-use platform_log::jobs::Runner;
 use proto::{error::ErrorCode, im::UserId, store::View};
 use serde_json::{Value, json};
 use state_chat_services::sms::{Digest, Dispatch, Output, SmsCommand, phones};

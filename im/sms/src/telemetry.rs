@@ -2,8 +2,8 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
+use cluster_log::Update;
 use conditions::Condition;
-use platform_log::Update;
 use proto::error::ErrorCode;
 use state_chat_services::sms::{Country, SmsEvent, Status, counters};
 use tokio::time::{MissedTickBehavior, interval};

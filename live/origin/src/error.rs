@@ -14,12 +14,12 @@ use crate::registry::StreamError;
 /// Why a request for a stream was not served.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(transparent)]
-pub struct Error(platform_http_core::Error);
+pub struct Error(platform_http::Error);
 
 impl Error {
     /// A refusal with a stable code and a human-readable message.
     pub fn new(status: StatusCode, code: ErrorCode, detail: impl Into<String>) -> Self {
-        Self(platform_http_core::Error::WithStatus(status, NodeError::new(code, detail.into())))
+        Self(platform_http::Error::WithStatus(status, NodeError::new(code, detail.into())))
     }
 
     /// There is nothing under this path.

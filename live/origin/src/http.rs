@@ -7,7 +7,7 @@ use axum::{
     response::{IntoResponse, Response},
     routing::get,
 };
-use platform_http_core::{
+use platform_http::{
     endpoint::{Anonymous, Endpoint, Endpoints},
     files::FileResponse,
 };

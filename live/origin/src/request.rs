@@ -14,7 +14,7 @@ use live_core::{
     name_rules::ClientApp,
     url_signing::{AccessRequest, Action, Protocol},
 };
-use platform_http_core::files::FileRequest;
+use platform_http::files::FileRequest;
 
 use crate::StreamRegistry;
 

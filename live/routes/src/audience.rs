@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use axum::extract::FromRef;
+use cluster_http::{ApiState, Error};
 use futures_util::future::BoxFuture;
-use platform_http::{ApiState, Error};
 use proto::id::RoomName;
 use serde_json::Value;
 

@@ -4,13 +4,13 @@ use axum::{
     extract::{Path, State},
     http::request::Parts,
 };
-use platform_auth::Claims;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiCaller, ApiRequest, Created, Endpoint, Endpoints, JsonBody as _},
     rate_limit::Limits,
     rest::idempotency_key,
 };
+use platform_auth::Claims;
 use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::ErrorCode,

@@ -3,7 +3,7 @@
 //!
 //! It listens on no port and touches no media: the gateway serves its [`endpoints`], and
 //! `live/service` carries out what they store. A capability is a module with an entry in
-//! `CAPABILITIES`; [`platform_http::endpoint`] says how a route is declared.
+//! `CAPABILITIES`; [`cluster_http::endpoint`] says how a route is declared.
 //!
 //! Codemap: [`LiveApi`] the handlers' state and the shared logic; `egress` with mixes and the list
 //! of streams; `ingress`; `links` between the hosts of two rooms; `targets` forwarding;
@@ -25,7 +25,7 @@ mod viewers;
 
 use std::sync::Arc;
 
-use platform_http::endpoint::Endpoints;
+use cluster_http::endpoint::Endpoints;
 
 use self::audience::AudienceState;
 pub use self::{

@@ -1,7 +1,7 @@
 //! Endpoints of links, which show two hosts in each other's room: `/v1/rooms/{room}/links`.
 
 use axum::extract::State;
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiCaller, ApiRequest, Created, Endpoint, Endpoints, PathParameters, Right},
 };

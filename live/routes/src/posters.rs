@@ -8,7 +8,7 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use bytes::Bytes;
-use platform_http::{
+use cluster_http::{
     ApiState, Error, body,
     endpoint::{
         Anonymous, ApiCaller, ApiRequest, Content, Endpoint, Endpoints, PathParameters, Unread,
@@ -16,12 +16,12 @@ use platform_http::{
     },
     rate_limit::network_of,
 };
+use platform_formats::{Inspection, MediaType};
 use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::StreamName};
 use rooms_routes::SlideStore;
 use rooms_signal::streams::StreamClient;
 use state_streams::stream_details::{self, StreamDetailsCommand, StreamDetailsDomain};
-use storage_formats::{Inspection, MediaType};
 use tokio::time::Instant;
 
 use crate::{LiveApi, stream_details::HOST};
@@ -143,7 +143,7 @@ fn without_metadata(file: &[u8]) -> Result<Bytes, Error> {
 
 /// Refuses what is no still picture that every browser shows.
 fn inspect(file: &[u8]) -> Result<Inspection, Error> {
-    let found = storage_formats::inspect(&mut Cursor::new(file));
+    let found = platform_formats::inspect(&mut Cursor::new(file));
     let found = found.map_err(|damage| Error::field("poster", damage))?;
 
     let is_picture = matches!(found.media_type, MediaType::Jpeg | MediaType::Png | MediaType::Webp);

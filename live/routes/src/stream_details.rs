@@ -4,8 +4,7 @@ use axum::{
     extract::State,
     http::{header, request::Parts},
 };
-use live_core::url_signing::is_name;
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{
         Anonymous, ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Reply, Right,
@@ -14,6 +13,7 @@ use platform_http::{
     rate_limit::network_of,
     rest::query_of,
 };
+use live_core::url_signing::is_name;
 use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::StreamName, store::View, time::LogTime};
 use reqwest::Url;

@@ -1,12 +1,12 @@
 //! Links of a stream for operators without a shell: what `stoa sign` and `stoa token` print.
 
 use axum::{extract::State, http::HeaderMap};
-use live_core::url_signing::is_name;
-use platform_auth::{Claims, invite_link};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
 };
+use live_core::url_signing::is_name;
+use platform_auth::{Claims, invite_link};
 use platform_protojson::{ProtoJson, pb};
 use proto::{egress::model::is_off_air, id::StreamName, room::command::RevokedTokens};
 use rooms_signal::streams::Signatures;
@@ -129,7 +129,7 @@ fn signatures(
 
 fn watch_url(api: &LiveApi, headers: &HeaderMap, stream: &StreamName, query: &str) -> String {
     let Host { scheme, authority, .. } = api.host(headers);
-    let prefix = platform_http::path_prefix::current();
+    let prefix = cluster_http::path_prefix::current();
     format!("{scheme}://{authority}{prefix}/watch/{}", with_query(stream, query))
 }
 

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use axum::extract::State;
-use live_core::rtmp;
-use platform_auth::stream_keys;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use live_core::rtmp;
+use platform_auth::stream_keys;
 use platform_protojson::{ProtoJson, pb};
 use proto::{
     egress::{Target, spec::TARGETS_MAX},

@@ -3,11 +3,11 @@
 //! The flow is stateless. An invitation may be public: it is useless without the chat token of the
 //! viewer it names, which only that viewer has. So it also ends with that token's broadcast.
 
+use cluster_http::{Error, has_claim};
 use platform_auth::{
     Claims, INVITED_CLAIM, LEEWAY_S, REMINDS_CLAIM, Token, VideoGrant, WATCHES_CLAIM,
     lineage::Lineage, viewing,
 };
-use platform_http::{Error, has_claim};
 use proto::{id::RoomName, room::command::RevokedTokens};
 
 /// Lifetime of a viewer's chat token: an evening.

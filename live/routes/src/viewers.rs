@@ -7,15 +7,15 @@ use axum::{
     extract::{Path, State},
     http::header,
 };
-use platform_auth::{
-    AuthError, Claims, SignError, Token, WATCHES_CLAIM,
-    viewing::{self, Viewing},
-};
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{Anonymous, ApiCaller, ApiRequest, Endpoint, Endpoints, Right},
     has_claim,
     rate_limit::Limits,
+};
+use platform_auth::{
+    AuthError, Claims, SignError, Token, WATCHES_CLAIM,
+    viewing::{self, Viewing},
 };
 use platform_protojson::{ProtoJson, pb};
 use proto::{

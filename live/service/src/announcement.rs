@@ -12,7 +12,7 @@ pub(crate) fn fitting(entries: &[impl Serialize]) -> usize {
     let sizes = entries.iter().map_while(|it| serialize_with_flavor(it, Size::default()).ok());
     let fits = |size: &usize| {
         bytes += size;
-        bytes <= mesh::MESSAGE_BYTES_MAX
+        bytes <= cluster_mesh::MESSAGE_BYTES_MAX
     };
     sizes.take_while(fits).count()
 }

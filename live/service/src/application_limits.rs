@@ -5,10 +5,10 @@
 
 use std::collections::BTreeSet;
 
+use cluster_log::{Demand, LogClient, count_limit_refusal, counted_refusal};
 use live_core::failover::{Input, public_name};
 use live_origin::registry::{Eviction, StreamRegistry};
 use platform_auth::Keys;
-use platform_log::{Demand, LogClient, count_limit_refusal, counted_refusal};
 use proto::{
     application::{ApplicationRefusal, Limit, LimitReached},
     id::{ApplicationName, StreamName},

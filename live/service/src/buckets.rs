@@ -2,8 +2,8 @@
 
 use std::{collections::BTreeMap, io, sync::Arc};
 
+use platform_files::{Bucket, S3};
 use rooms_signal::streams::BucketFolder;
-use storage_io::{Bucket, S3};
 
 /// The bucket of `live.store`, and those of `egress.buckets`. Cheap to clone.
 #[derive(Clone, Debug, Default)]

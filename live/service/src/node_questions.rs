@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use cluster_mesh::{Channel, Mesh};
 use live_core::name_rules::OutputChoice;
 use live_origin::{StreamRegistry, registry::ViewerInquiry};
-use mesh::{Channel, Mesh};
 use proto::id::{NodeId, StreamName};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::time::timeout;

@@ -7,13 +7,13 @@
 use std::{collections::HashSet, io, sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use platform_log::LogClient;
+use cluster_log::LogClient;
+use platform_files::{Bucket, Creation, Presence};
 use proto::egress::{Egress, EgressCommand, Exports, command::EgressAction, export::Suffix};
 use state_machine::{
     egress::{Egresses, first_keys_of_series},
     path_claims::{self, PathHash},
 };
-use storage_io::{Bucket, Creation, Presence};
 use tokio::{sync::Mutex, time::timeout};
 
 /// It outlasts an election, and a node without a majority can still stop.

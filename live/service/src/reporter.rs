@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use platform_log::{LogClient, SubmitError};
+use cluster_log::{LogClient, SubmitError};
 use state_machine::Domain;
 use tokio::{sync::mpsc, time::timeout};
 use tokio_util::task::{TaskTracker, task_tracker::TaskTrackerToken};

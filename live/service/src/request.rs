@@ -8,8 +8,8 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use bytes::Bytes;
+use cluster_http::Error;
 use live_core::url_signing::{Network, is_name};
-use platform_http::Error;
 use proto::error::{ErrorCode, NodeError};
 use schemars::Schema;
 use serde::de::DeserializeOwned;

@@ -3,8 +3,8 @@
 
 use std::{collections::BTreeMap, fs, io, path::Path};
 
-use platform_http::Error;
-use platform_log::jobs::JobQueue;
+use cluster_http::Error;
+use cluster_log::jobs::JobQueue;
 use proto::error::NodeError;
 use serde::de::DeserializeOwned;
 
@@ -22,7 +22,7 @@ pub(crate) fn check_capacity(
         return Ok(());
     }
     let message = format!("{key} is reached: {per_node} for each node, {limit} in all");
-    Err(NodeError { message, ..platform_http::overloaded() }.into())
+    Err(NodeError { message, ..cluster_http::overloaded() }.into())
 }
 
 /// The entries of a file, which is a JSON object by name; none if it does not exist.

@@ -7,6 +7,10 @@ use std::{
     time::Duration,
 };
 
+use cluster_http::{ApiState, Authenticator, files::Files, rest::Endpoints};
+use cluster_log::{Demand, LogClient, jobs::Runner};
+use cluster_mesh::Mesh;
+use cluster_store::{Collection, Store};
 use futures_util::future::join_all;
 use live_core::{mp4::Mp4Demuxers, name_rules::OutputRule, url_signing::StreamAccess};
 use live_edge::EdgeServer;
@@ -16,16 +20,12 @@ use live_origin::{
     registry, rtmp,
     supervisor::TranscoderPool,
 };
-use mesh::Mesh;
 use platform_auth::{Keys, Reloadable, stream_keys};
-use platform_http::{ApiState, Authenticator, files::Files, rest::Endpoints};
-use platform_log::{Demand, LogClient, jobs::Runner};
 use rooms_control::{IngressRequest, TapRequest};
 use rooms_signal::streams::Origin;
 use rooms_webhooks::Webhooks;
 use sfu_shard::{Events, ShardHandle};
 use state_machine::{egress::Egresses, jobs::Job};
-use storage_store::{Collection, Store};
 use tokio::{net::TcpListener, sync::mpsc, time::timeout};
 
 use crate::{

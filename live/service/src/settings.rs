@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, path::PathBuf};
 
 use live_core::name_rules::OutputRule;
 use live_origin::{hls, record, registry};
-use storage_io::S3;
+use platform_files::S3;
 
 /// What the service takes from a node's configuration. It holds secrets, and so is not `Debug`.
 pub struct Settings {

@@ -3,9 +3,9 @@
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
+use cluster_log::{LogClient, MemoryLog};
 use live_core::media::{AudioCodec, AudioConfig, Frame, Time, Unit};
 use live_origin::{StreamRegistry, clock::unix_ms, registry};
-use platform_log::{LogClient, MemoryLog};
 use proto::{id::NodeId, media::MediaKind, time::LogTime};
 use state_registry::DOMAINS;
 use tokio::time::timeout;

@@ -6,8 +6,8 @@
 
 use std::{collections::BTreeMap, ops::Range, time::Duration};
 
-use platform_http::{Error, Provenance};
-use platform_log::LogClient;
+use cluster_http::{Error, Provenance};
+use cluster_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,

@@ -2,11 +2,11 @@
 
 use std::{path::PathBuf, sync::Arc};
 
+use cluster_http::{ApiState, Error};
+use cluster_log::{Demand, LogClient, Permit};
+use cluster_mesh::Mesh;
 use media_model::unit::Timestamp;
-use mesh::Mesh;
 use platform_auth::{Keys, Reloadable, secret::Secrets};
-use platform_http::{ApiState, Error};
-use platform_log::{Demand, LogClient, Permit};
 use proto::{error::NodeError, id::ApplicationName, link_keys::LinkKeys};
 use serde::{Deserialize, Serialize};
 use state_machine::Domain;

@@ -3,12 +3,12 @@
 use std::marker::PhantomData;
 
 use axum::Json;
-use media_model::json;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Content, JsonBody, JsonChange, Reply, RequestBody},
     rest::idempotency_key,
 };
+use media_model::json;
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Map, Value};

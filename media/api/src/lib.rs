@@ -10,12 +10,12 @@ pub mod id;
 mod request;
 mod response;
 
-pub use platform_http::{
+pub use cluster_http::{
     Error,
     endpoint::{ApiRequest, Created, Endpoint, Reply, Unread, Upload, schema_generator},
     rest::{Endpoints, PathParameters},
 };
-pub use platform_log::{Demand, Exemption, Permit};
+pub use cluster_log::{Demand, Exemption, Permit};
 
 pub use self::{
     context::{Access, AssetLinkKeys, MediaContext, Scope},

@@ -4,8 +4,8 @@ use axum::{
     extract::{FromRef, FromRequestParts},
     http::request::Parts,
 };
+use cluster_http::{Caller, Error, LowerRole, endpoint, rest::query_of};
 use media_model::{FieldError, json};
-use platform_http::{Caller, Error, LowerRole, endpoint, rest::query_of};
 use serde_json::Value;
 
 use crate::{MediaContext, Scope};
@@ -136,7 +136,7 @@ where
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Self, Error> {
         let context = MediaContext::from_ref(state);
-        Self::new(&context, platform_http::rest::admit(&context.api, parts)?, parts)
+        Self::new(&context, cluster_http::rest::admit(&context.api, parts)?, parts)
     }
 }
 

@@ -15,7 +15,7 @@ pub fn json(body: &impl Serialize) -> Response {
 /// 200 with a body in which each URL has only its scheme and host.
 pub(crate) fn with_masked_urls(body: &impl Serialize) -> Response {
     let Ok(mut body) = serde_json::to_value(body) else {
-        return platform_http::Error::Internal.into_response();
+        return cluster_http::Error::Internal.into_response();
     };
     mask_urls(&mut body);
     json(&body)

@@ -130,7 +130,7 @@ pub(crate) fn remove(path: &Path) -> Result<(), Error> {
 pub(crate) fn require_room(folder: &Path, bytes: u64) -> Result<(), Error> {
     let needed = bytes.saturating_add(RESERVE_BYTES);
     // A disk that does not tell fails at the write, with the real cause.
-    match storage_io::disk::space(folder) {
+    match platform_files::disk::space(folder) {
         Ok(space) if space.free < needed => {
             Err(Error::DiskFull { folder: folder.to_owned(), needed, free: space.free })
         }

@@ -8,11 +8,11 @@ use futures_util::{StreamExt as _, TryStreamExt as _};
 use media_api::Error;
 use media_library::blobs::{Blobs, Reservation};
 use parking_lot::Mutex;
-use proto::error::NodeError;
-use storage_io::{
+use platform_files::{
     disk,
     tus::{Bounds, Chunk, Writer},
 };
+use proto::error::NodeError;
 use storage_peers::Pieces;
 use tokio::{fs::File, sync::watch};
 

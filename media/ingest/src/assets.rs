@@ -6,6 +6,7 @@ use axum::{
     http::{HeaderMap, StatusCode, header, request::Parts},
     response::Response,
 };
+use cluster_http::{endpoint::Anonymous, rest::Decision};
 use media_api::{
     ApiRequest, Created, Demand, Endpoint, Endpoints, Error, Exemption, LibraryCaller,
     LibraryRequestExt as _, PathParameters, Permit, Reply, Right, Scope, Upload, invalid, json,
@@ -15,11 +16,10 @@ use media_model::{
     asset::{Asset, AssetSource, AssetState, NewAsset},
     location::MediaInput,
 };
-use platform_http::{endpoint::Anonymous, rest::Decision};
+use platform_files::tus::{Bounds, Chunk, Writer};
 use proto::error::{ErrorCode, NodeError};
 use schemars::JsonSchema;
 use serde_json::Value;
-use storage_io::tus::{Bounds, Chunk, Writer};
 use storage_peers::{
     Pieces,
     upload::{authenticate, detached},
@@ -39,7 +39,7 @@ const ORIGINAL: &str = "/v1/assets/{id}/original";
 
 /// The caller of an upload is authenticated in the task that outlives its connection, and waits
 /// there while it is over its rate limit.
-pub(crate) const UPLOADER: platform_http::endpoint::Right<Anonymous> =
+pub(crate) const UPLOADER: cluster_http::endpoint::Right<Anonymous> =
     Anonymous::token_in_handler("library: write or nodeAdmin").with_query(LibraryCaller::QUERY);
 
 const CREATE: Endpoint<LibraryCaller> = Endpoint::post(

@@ -3,6 +3,7 @@
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
+use cluster_log::jobs::{Attempt, AttemptEnd, Worker};
 use media_api::{Error, Scope, invalid};
 use media_library::Change;
 use media_model::{
@@ -12,11 +13,10 @@ use media_model::{
 };
 use media_sources::Sources;
 use percent_encoding::percent_decode_str;
-use platform_log::jobs::{Attempt, AttemptEnd, Worker};
+use platform_files::disk;
 use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, Serialize};
 use state_machine::jobs::{self, JobKind, JobPolicy, Jobs};
-use storage_io::disk;
 use tokio::{sync::Semaphore, time::sleep};
 use tokio_util::sync::CancellationToken;
 

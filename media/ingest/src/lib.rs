@@ -25,11 +25,11 @@ mod upload;
 
 use std::{io, sync::Arc};
 
+use cluster_log::jobs::Runner;
 use media_api::{Endpoints, Error, MediaContext, Scope};
 use media_library::{Library, blobs::Blobs};
 use media_model::{asset::NewAsset, location::MediaInput};
 use media_sources::Sources;
-use platform_log::jobs::Runner;
 
 pub use self::config::Config;
 use self::{

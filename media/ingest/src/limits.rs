@@ -2,10 +2,10 @@
 
 use std::io;
 
+use platform_formats::{Kind, MediaType};
 use proto::error::{ErrorCode, NodeError};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use storage_formats::{Kind, MediaType};
 
 use crate::sniff;
 
@@ -72,7 +72,7 @@ impl UploadKind {
             (media_type, _) => media_type.split('/').next().and_then(Self::named),
         };
 
-        let inspected = storage_formats::inspect_with_matroska(file).map(|found| found.media_type);
+        let inspected = platform_formats::inspect_with_matroska(file).map(|found| found.media_type);
         Ok(match inspected {
             // Only the first bytes tell of Theora beside the audio.
             Ok(MediaType::Ogg) | Err(_) => sniffed,

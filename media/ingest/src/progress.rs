@@ -3,8 +3,8 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
+use cluster_mesh::{Channel, Mesh};
 use media_library::Library;
-use mesh::{Channel, Mesh};
 use parking_lot::Mutex;
 use proto::id::NodeId;
 use tokio::{

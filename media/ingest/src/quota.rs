@@ -3,8 +3,8 @@
 //! An upload reserves its length as soon as that is known, and until then what has arrived. Every
 //! original is asked about once more with its true size, just before it is stored.
 
+use cluster_log::counted_refusal;
 use media_api::{Demand, Permit};
-use platform_log::counted_refusal;
 use proto::error::NodeError;
 use state_library::library::{Library, LibraryCommand};
 use state_machine::reservations::{self, UploadKey};

@@ -8,14 +8,14 @@ use std::{
 };
 
 use axum::extract::FromRef;
+use cluster_mesh::Channel;
 use conditions::Condition;
 use futures_util::future::BoxFuture;
 use media_api::{Error, MediaContext, Scope};
 use media_library::{Library, blobs::Blobs};
 use media_sources::Sources;
-use mesh::Channel;
+use platform_files::tus::{self, Uploads};
 use proto::error::{ErrorCode, NodeError};
-use storage_io::tus::{self, Uploads};
 use storage_peers::Peers;
 use tokio_util::sync::CancellationToken;
 

@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
+use cluster_log::{Subscription, Update};
 use media_api::{Error, Scope};
-use platform_log::{Subscription, Update};
 use proto::{error::ErrorCode, store::View, time::LogTime};
 use state_library::{
     library as rows,

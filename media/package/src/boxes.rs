@@ -1,6 +1,6 @@
 //! Reading and writing boxes in memory (ISO/IEC 14496-12 section 4.2).
 
-use storage_formats::mp4::boxes;
+use platform_formats::mp4::boxes;
 
 /// The type of a box.
 pub(crate) type Name = [u8; 4];

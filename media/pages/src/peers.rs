@@ -2,8 +2,8 @@
 
 use std::{sync::Arc, time::Duration};
 
+use cluster_mesh::{Channel, LinkError, NodeStream};
 use futures_util::future::join_all;
-use mesh::{Channel, LinkError, NodeStream};
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::{sync::mpsc, task::JoinSet, time::timeout};

@@ -7,10 +7,10 @@ use std::{
     time::Duration,
 };
 
+use cluster_log::jobs::Runner;
+use cluster_mesh::Channel;
 use media_api::{Endpoints, Error, LibraryCaller, MediaContext, Scope};
-use mesh::Channel;
 use parking_lot::Mutex;
-use platform_log::jobs::Runner;
 use proto::error::ErrorCode;
 use rooms_signal::web_egress::WebEgresses;
 use tokio::{sync::Semaphore, time::timeout};

@@ -139,10 +139,10 @@ enum Span {
 
 impl Delivery {
     fn of(file: &mut (impl Read + Seek)) -> io::Result<Self> {
-        let inspection = match storage_formats::inspect_with_matroska(file) {
+        let inspection = match platform_formats::inspect_with_matroska(file) {
             Ok(inspection) => inspection,
-            Err(storage_formats::Error::Io(error)) => return Err(error),
-            Err(storage_formats::Error::Damaged(_)) => {
+            Err(platform_formats::Error::Io(error)) => return Err(error),
+            Err(platform_formats::Error::Damaged(_)) => {
                 // Metadata precedes or follows the media.
                 let end = file.seek(SeekFrom::End(0))?;
                 let head = 0..end.min(SEARCHED_BYTES_MAX);

@@ -154,13 +154,13 @@ impl Playback {
     /// As [`Self::urls`].
     pub fn own_urls(&self, record: &AssetRecord, seconds: u64) -> Result<PlaybackUrls, Error> {
         let pass = self.gate().sign(&record.asset.id, self.now_s() + seconds, None);
-        urls::playback_urls(record, &pass, &platform_http::path_prefix::current())
+        urls::playback_urls(record, &pass, &cluster_http::path_prefix::current())
     }
 
     /// What the URLs in an answer begin with: the public URL, or else the request's path prefix.
     pub(crate) fn base_url(&self) -> String {
         match self.context.access.get().public_url.as_str() {
-            "" => platform_http::path_prefix::current().to_string(),
+            "" => cluster_http::path_prefix::current().to_string(),
             public_url => public_url.to_owned(),
         }
     }

@@ -51,7 +51,7 @@ impl Playback {
         seconds: u64,
     ) -> Result<PlaybackUrls, Error> {
         let pass = self.gate().of_share(share).sign(&record.asset.id, self.now_s() + seconds, None);
-        urls::playback_urls(record, &pass, &platform_http::path_prefix::current())
+        urls::playback_urls(record, &pass, &cluster_http::path_prefix::current())
     }
 
     /// Admits a visit by the library's keys, or else by a link of its asset.

@@ -2,8 +2,8 @@
 
 use std::{sync::Arc, time::Duration};
 
+use cluster_mesh::{Channel, LinkError, Mesh, NodeStream};
 use live_core::hls::Variant;
-use mesh::{Channel, LinkError, Mesh, NodeStream};
 use proto::id::{NodeId, StreamName};
 use serde::{Deserialize, Serialize};
 use tokio::{sync::mpsc, task::JoinSet, time::timeout};

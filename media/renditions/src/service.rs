@@ -2,9 +2,9 @@
 
 use std::sync::{Arc, Weak};
 
+use cluster_mesh::{Channel, Mesh};
 use live_origin::{Hls, StreamRegistry};
 use media_sandbox::Sandbox;
-use mesh::{Channel, Mesh};
 use proto::id::StreamName;
 use tokio_util::task::AbortOnDropHandle;
 

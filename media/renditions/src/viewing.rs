@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use cluster_mesh::Mesh;
 use futures_util::future::BoxFuture;
 use live_core::hls::Variant;
 use live_origin::{
@@ -13,7 +14,6 @@ use live_origin::{
     hls::{self, RenditionSegmenter, RenditionWriter},
     registry::Viewer,
 };
-use mesh::Mesh;
 use parking_lot::{Mutex, MutexGuard};
 use proto::id::{NodeId, StreamName};
 use tokio::{

@@ -174,7 +174,7 @@ impl Sandbox {
     pub fn require_room(&self) -> Result<(), Fault> {
         let Settings { folder, reserve_bytes, .. } = self.settings();
         // A disk that does not tell fails at the write, with the real cause.
-        if storage_io::disk::space(folder).is_ok_and(|space| space.free < *reserve_bytes) {
+        if platform_files::disk::space(folder).is_ok_and(|space| space.free < *reserve_bytes) {
             return Err(Fault::new(
                 FaultKind::DiskFull,
                 "the node's disk is full but for its reserve",

@@ -3,8 +3,8 @@
 use std::{collections::BTreeSet, fmt, path::PathBuf};
 
 use media_model::FieldError;
+use platform_files::{Addressing, Bucket, S3};
 use serde::{Deserialize, Serialize};
-use storage_io::{Addressing, Bucket, S3};
 
 const NAME_BYTES_MAX: usize = 64;
 /// Longer times were meant as milliseconds.

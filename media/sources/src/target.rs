@@ -8,7 +8,7 @@ use std::{
 };
 
 use media_model::{Fault, FaultKind};
-use storage_io::disk;
+use platform_files::disk;
 use tokio::{
     fs::File,
     io::{AsyncSeekExt as _, AsyncWriteExt as _},

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use cluster_log::Update;
 use futures_util::future::join_all;
 use media_api::{Exemption, Permit, id};
 use media_library::{AssetRecord, Change, StoredFile};
@@ -12,7 +13,6 @@ use media_model::{
     step::{Adaptive, PictureFilters, Review, Step},
     task::{NewTask, Orchestration},
 };
-use platform_log::Update;
 use proto::error::NodeError;
 use state_library::{
     library::{Library, LibraryEvent},

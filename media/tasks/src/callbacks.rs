@@ -6,14 +6,14 @@ use axum::http::{
     Method, StatusCode,
     header::{AUTHORIZATION, CONTENT_TYPE},
 };
+use cluster_log::{
+    Update,
+    jobs::{Attempt, AttemptEnd, Worker},
+};
 use conditions::{Condition, MINUTE};
 use futures_util::{StreamExt as _, stream::FuturesUnordered};
 use media_api::{Error, Scope, id};
 use media_model::task::{CallbackFormat, TaskCallback};
-use platform_log::{
-    Update,
-    jobs::{Attempt, AttemptEnd, Worker},
-};
 use platform_traces::Span;
 use proto::error::NodeError;
 use serde_json::{Value, json};

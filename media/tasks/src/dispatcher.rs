@@ -8,11 +8,11 @@ use std::{
 };
 
 use bytes::Bytes;
+use cluster_log::{Subscription, Update};
+use cluster_mesh::Channel;
 use conditions::{Condition, MINUTE};
 use futures_util::future::join_all;
 use media_model::{Fault, task::WaitReason};
-use mesh::Channel;
-use platform_log::{Subscription, Update};
 use proto::{error::NodeError, id::NodeId, store::View, time::LogTime};
 use state_library::{tasks as rows, tasks::TaskEvent};
 use state_machine::{application_table::ApplicationTable, applications::Applications};

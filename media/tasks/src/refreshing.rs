@@ -7,6 +7,7 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
+use cluster_log::Update;
 use media_api::{Error, Exemption, Permit, Scope, id};
 use media_library::AssetRecord;
 use media_model::{
@@ -14,7 +15,6 @@ use media_model::{
     step::Step,
     task::{NewTask, Task, TaskState},
 };
-use platform_log::Update;
 use proto::error::NodeError;
 use state_library::{
     library::{Library, LibraryEvent},

@@ -2,6 +2,7 @@
 
 use std::{cmp::Reverse, time::Duration};
 
+use cluster_log::Update;
 use media_api::{Demand, Error, Exemption, Permit, Scope, invalid};
 use media_library::{Change, StoredFile};
 use media_model::{
@@ -13,7 +14,6 @@ use media_model::{
     unit::Timestamp,
 };
 use media_vision::objects::{Detector, Subject};
-use platform_log::Update;
 use proto::{
     error::{ErrorCode, NodeError},
     store::View,

@@ -3,6 +3,7 @@
 use std::sync::{Arc, OnceLock};
 
 use axum::extract::FromRef;
+use cluster_log::jobs::Runner;
 use media_api::MediaContext;
 use media_dubbing::Dubbing;
 use media_library::{Library, blobs::Blobs};
@@ -12,7 +13,6 @@ use media_sandbox::Sandbox;
 use media_sources::Sources;
 use media_speech::Speech;
 use parking_lot::Mutex;
-use platform_log::jobs::Runner;
 use proto::{error::NodeError, store::View};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

@@ -2,8 +2,8 @@
 
 use std::{io, sync::Arc};
 
+use cluster_log::jobs::Runner;
 use media_api::MediaContext;
-use platform_log::jobs::Runner;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{

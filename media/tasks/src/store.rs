@@ -1,5 +1,6 @@
 //! Tasks in the log: reading them, and changing them with all that follows.
 
+use cluster_log::SubmitError;
 use media_api::{Permit, Scope, id};
 use media_library::Change;
 use media_model::{
@@ -7,7 +8,6 @@ use media_model::{
     task::{NotifyWhen, Task, TaskCallback, TaskState},
 };
 use platform_auth::secret::Secrets;
-use platform_log::SubmitError;
 use proto::{
     error::{ErrorCode, NodeError},
     level::Rule,

@@ -5,6 +5,7 @@
 
 use std::time::Duration;
 
+use cluster_log::jobs::{Attempt, AttemptEnd, Worker};
 use conditions::Condition;
 use media_api::{Scope, id};
 use media_model::{
@@ -13,7 +14,6 @@ use media_model::{
     task::{NewTask, Orchestration},
 };
 use media_sources::Skipped;
-use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::{error::NodeError, store::View};
 use state_library::{
     tasks as rows,

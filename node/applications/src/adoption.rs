@@ -2,7 +2,7 @@
 
 use std::ops::ControlFlow;
 
-use platform_log::LogClient;
+use cluster_log::LogClient;
 use proto::{
     error::NodeError,
     id::ApplicationName,

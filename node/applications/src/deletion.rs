@@ -15,13 +15,13 @@
 
 use std::{sync::Arc, time::Duration};
 
-use conditions::Condition;
-use futures_util::{FutureExt as _, future::BoxFuture};
-use live_origin::record::Recordings;
-use platform_log::{
+use cluster_log::{
     LogClient, SubmitError,
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
+use conditions::Condition;
+use futures_util::{FutureExt as _, future::BoxFuture};
+use live_origin::record::Recordings;
 use proto::{
     application::ApplicationState,
     error::{ErrorCode, NodeError},

@@ -2,7 +2,7 @@
 //!
 //! This crate carries their configuration into the log, stored keys out of it, and usage out of the
 //! nodes. What keeps applications apart is elsewhere: `proto::application` says who owns a name,
-//! `platform-auth` confines keys, `platform-http` has each caller's `Reach`, and `state-machine`
+//! `platform-auth` confines keys, `cluster-http` has each caller's `Reach`, and `state-machine`
 //! the limits.
 //!
 //! Codemap: `config` the section; `files` how the files meet the cluster's keys; `vault` the master

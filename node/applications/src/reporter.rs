@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use platform_log::LogClient;
+use cluster_log::LogClient;
 use proto::id::StreamName;
 use state_machine::usage::{Tally, Usage, UsageCommand};
 use tokio::time::timeout;

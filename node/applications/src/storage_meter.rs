@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use platform_log::LogClient;
+use cluster_log::LogClient;
 use proto::{error::NodeError, id::ApplicationName, recorded_file::RecordedFile, store::View};
 use state_chat_effects::files::{self, Position};
 use state_library::library;

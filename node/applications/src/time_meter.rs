@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use platform_log::{LogClient, Subscription, Update};
+use cluster_log::{LogClient, Subscription, Update};
 use proto::{
     egress::{Egress, EgressState},
     grant::ParticipantKind,

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use cluster_http::Error;
 use jiff::civil::{Date, date};
-use platform_http::Error;
 use proto::time::LogTime;
 use state_machine::{
     dates::{day_of, month_of, start_of_day},

@@ -12,8 +12,8 @@ use axum::{
     extract::{Request, State},
     http::Method,
 };
+use cluster_http::path_prefix::with_path;
 use live_core::{name_rules::ClientApp, url_signing::other_app};
-use platform_http::path_prefix::with_path;
 
 use crate::whip::{self, host::StreamHost};
 

@@ -12,8 +12,8 @@ use axum::{
     middleware::{self, Next},
     response::{IntoResponse as _, Response},
 };
-use platform_http::Error;
-use platform_log::{Freshness, LogClient};
+use cluster_http::Error;
+use cluster_log::{Freshness, LogClient};
 
 /// Says why an answer may lack what other nodes have acknowledged.
 const STALE_HEADER: HeaderName = HeaderName::from_static("x-stoa-stale");

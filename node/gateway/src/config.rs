@@ -2,11 +2,11 @@
 
 use std::{fmt::Debug, sync::Arc, time::Duration};
 
+use cluster_http::{handoff::Handoff, rate_limit::Limits};
 pub use im_core::wire::pb::ConfigReload;
 use live_core::url_signing::Network;
 pub use live_routes::LiveConfig;
 use platform_auth::{Keys, Reloadable};
-use platform_http::{handoff::Handoff, rate_limit::Limits};
 use proto::{error::NodeError, media::Codec, time::LogTime};
 use rooms_signal::node_api::{Reply, RoomPolicy};
 use tokio::sync::mpsc;
@@ -60,7 +60,7 @@ pub struct Config {
     pub manual: crate::Manual,
     /// Egress and live streaming.
     pub live: LiveConfig,
-    /// Rate and resource limits at the start; [`platform_http::ApiState::set_limits`] changes
+    /// Rate and resource limits at the start; [`cluster_http::ApiState::set_limits`] changes
     /// some.
     pub limits: Limits,
 }

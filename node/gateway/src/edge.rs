@@ -10,8 +10,8 @@ use axum::{
     response::Response,
     routing::get,
 };
+use cluster_http::{Clock, Error, files::Files, rate_limit::RequestLimiter};
 use futures_util::future::BoxFuture;
-use platform_http::{Clock, Error, files::Files, rate_limit::RequestLimiter};
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,

@@ -16,6 +16,7 @@ use axum::{
     response::Response,
 };
 use bytes::Bytes;
+use cluster_http::handoff::Stream;
 use futures_util::TryFutureExt as _;
 use hyper::{
     body::{Frame, Incoming, SizeHint},
@@ -24,7 +25,6 @@ use hyper::{
     service::service_fn,
 };
 use hyper_util::rt::{TokioIo, TokioTimer};
-use platform_http::handoff::Stream;
 use tokio::{
     sync::watch,
     time::{sleep, timeout},

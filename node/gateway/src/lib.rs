@@ -12,14 +12,14 @@
 //! ```
 //! use gateway::{Config, Gateway};
 //! use platform_auth::{Keys, Token};
-//! use platform_http::Clock;
+//! use cluster_http::Clock;
 //!
 //! let keys: Keys = [("devkey", "secret")].into_iter().collect();
 //! let (requests, _node) = tokio::sync::mpsc::channel(64);
 //! let config = Config { keys: keys.clone(), ..Config::default() };
 //! let node = proto::id::NodeId(1);
 //! let now = || Clock::system().now();
-//! let log = platform_log::LogClient::in_memory(state_registry::DOMAINS, node, now);
+//! let log = cluster_log::LogClient::in_memory(state_registry::DOMAINS, node, now);
 //! let gateway = Gateway::new(config, requests, log, Clock::system());
 //! let router = gateway.router();
 //!
@@ -28,7 +28,7 @@
 //! ```
 //!
 //! Invariants: every queue, map and buffer that clients fill has a maximum in
-//! [`platform_http::rate_limit::Limits`] or beside its type, and a counter that rises when it is
+//! [`cluster_http::rate_limit::Limits`] or beside its type, and a counter that rises when it is
 //! hit; tokens, join requests and the contents of messages are never logged.
 //!
 //! Codemap: `listen` the accept loop; `peers` who is trusted by address; `downloads` who may read

@@ -12,11 +12,7 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use bytes::Bytes;
-use descriptors::{RequestClaim, SendTimeout, TimedSocket};
-use futures_util::{StreamExt as _, TryFutureExt as _, future::Either};
-use hyper::{body::Incoming, server::conn::http1, service::service_fn};
-use hyper_util::rt::{TokioIo, TokioTimer};
-use platform_http::{
+use cluster_http::{
     Clock,
     client_address::ClientAddress,
     files::Files,
@@ -24,6 +20,10 @@ use platform_http::{
     path_prefix,
     rate_limit::Limits,
 };
+use descriptors::{RequestClaim, SendTimeout, TimedSocket};
+use futures_util::{StreamExt as _, TryFutureExt as _, future::Either};
+use hyper::{body::Incoming, server::conn::http1, service::service_fn};
+use hyper_util::rt::{TokioIo, TokioTimer};
 use socket2::SockRef;
 use tokio::{
     net::{TcpListener, TcpStream},
@@ -261,7 +261,7 @@ fn with_claim_for_download(response: Response, claim: Option<RequestClaim>) -> R
 /// The refusal of a request before the middleware, which pages of other origins must be able to
 /// read too.
 fn overloaded() -> Response {
-    ([(ACCESS_CONTROL_ALLOW_ORIGIN, "*")], platform_http::Error::Overloaded).into_response()
+    ([(ACCESS_CONTROL_ALLOW_ORIGIN, "*")], cluster_http::Error::Overloaded).into_response()
 }
 
 #[cfg(test)]

@@ -9,8 +9,8 @@ use axum::{
     extract::Request,
     http::{HeaderMap, HeaderName, header::HOST, uri::Authority},
 };
+use cluster_http::{client_address::address, handoff::Origin};
 use live_core::url_signing::Network;
-use platform_http::{client_address::address, handoff::Origin};
 
 use crate::Config;
 

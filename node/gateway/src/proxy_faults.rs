@@ -8,14 +8,14 @@ use axum::{
     extract::{Request, State},
     http::{HeaderMap, HeaderName, header, request::Parts, uri::Authority},
 };
-use conditions::Condition;
-use parking_lot::Mutex;
-use platform_auth::Keys;
-use platform_http::{
+use cluster_http::{
     Clock,
     client_address::{ClientAddress, address},
     handoff::Origin,
 };
+use conditions::Condition;
+use parking_lot::Mutex;
+use platform_auth::Keys;
 use platform_outbound::is_private;
 use tokio::time::Instant;
 

@@ -7,7 +7,7 @@ use axum::{
     response::Response,
 };
 use bytes::Bytes;
-use platform_http::{Error, error::Problem};
+use cluster_http::{Error, error::Problem};
 
 /// Gives each request that fails an id, which is in the log and in the error's body.
 pub(crate) async fn assign_request_id(request: Request, next: Next) -> Response {

@@ -12,11 +12,7 @@ use axum::{
     middleware::{self, Next},
     response::{IntoResponse, Response},
 };
-use futures_util::future::BoxFuture;
-use im_server::Chat;
-use mesh::Mesh;
-use operators::OperatorService;
-use platform_http::{
+use cluster_http::{
     Clock, Error,
     endpoint::{Anonymous, Content, Endpoint, Endpoints},
     files::Files,
@@ -24,7 +20,11 @@ use platform_http::{
     rate_limit::Limits,
     rest::UploadPath,
 };
-use platform_log::LogClient;
+use cluster_log::LogClient;
+use cluster_mesh::Mesh;
+use cluster_operators::OperatorService;
+use futures_util::future::BoxFuture;
+use im_server::Chat;
 use rooms_agents::AgentService;
 use rooms_routes::SlideStore;
 use rooms_signal::node_api;
@@ -340,7 +340,7 @@ async fn normalise_path(request: Request) -> Request {
 /// Tencent Cloud's SDKs send every action to `/`, and name it in a header.
 async fn route_tencent_action(request: Request) -> Request {
     if request.uri().path() == "/" && request.headers().contains_key("x-tc-action") {
-        return with_path(request, platform_http::rest::ACTIONS_PATH);
+        return with_path(request, cluster_http::rest::ACTIONS_PATH);
     }
     request
 }

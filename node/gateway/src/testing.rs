@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use cluster_http::Clock;
+use cluster_log::LogClient;
 use im_server::{Chat, Mint};
 use parking_lot::Mutex;
 pub(crate) use platform_auth::fixtures::{KEY, NOW_S, keys};
 use platform_auth::{Token, VideoGrant, secret::Secret};
-use platform_http::Clock;
-use platform_log::LogClient;
 use proto::{
     egress::{
         EgressCommand, PushState,

@@ -1,8 +1,8 @@
 //! Tests of who is accepted where, and of each protocol's refusals.
 
 use axum::{Router, body::Body, http::Request, routing::get};
+use cluster_http::{Authenticator, Caller};
 use platform_auth::Keys;
-use platform_http::{Authenticator, Caller};
 use proto::{
     error::ErrorCode,
     room::{

@@ -50,7 +50,7 @@ impl BodyWatch {
         let is_reusable = match self.0.try_recv() {
             Err(TryRecvError::Closed) => true,
             // Boxed, or every connection would be as large.
-            Ok(Some(rest)) => Box::pin(platform_http::body::discard(rest)).await,
+            Ok(Some(rest)) => Box::pin(cluster_http::body::discard(rest)).await,
             Ok(None) => false,
             // Somebody still holds the body, and goes on reading unless the request has failed.
             Err(TryRecvError::Empty) => response.status().as_u16() < 400,

@@ -3,14 +3,14 @@
 
 use std::{sync::atomic::Ordering, time::Duration};
 
+use cluster_http::Error;
+use cluster_log::Update;
 use futures_util::future::BoxFuture;
 use live_origin::registry::OwnedStreamTerms;
 use media_api::MediaContext;
 use media_model::asset::{Asset, AssetSource};
 use media_playback::{AssetShare, AssetShares};
 use platform_auth::stream_keys;
-use platform_http::Error;
-use platform_log::Update;
 use proto::{error::NodeError, id::StreamName, store::View};
 use state_calls::owned_rooms::{
     self, OwnedRoomEvent, OwnedRooms, OwnedStream, RecordingLink, SecretLink,

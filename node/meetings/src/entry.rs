@@ -2,6 +2,10 @@
 //! with such a link under its verified name, and the owner's account gives a host's token.
 
 use axum::{Json, extract::State};
+use cluster_http::{
+    Error,
+    endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, PathParameters},
+};
 use im_server::rest::ChatCaller;
 use media_api::LibraryJson;
 use media_model::unit::Timestamp;
@@ -9,10 +13,6 @@ use platform_auth::{
     Token,
     invite_link::{self, Role, VALID_S_DEFAULT},
     lineage::{AccountSource, Lineage},
-};
-use platform_http::{
-    Error,
-    endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, PathParameters},
 };
 use platform_protojson::{ProtoJson, pb};
 use proto::{

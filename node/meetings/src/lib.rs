@@ -32,14 +32,14 @@ use std::{
 };
 
 use axum::extract::FromRef;
+use cluster_http::{ApiState, Error, Provenance, endpoint::Endpoints, rate_limit::RequestLimits};
+use cluster_log::LogClient;
 use im_server::Chat;
 use live_origin::{StreamRegistry, record::Recordings};
 use media_api::MediaContext;
 use media_library::Library;
 use media_playback::Playback;
 use platform_auth::Reloadable;
-use platform_http::{ApiState, Error, Provenance, endpoint::Endpoints, rate_limit::RequestLimits};
-use platform_log::LogClient;
 use proto::error::ErrorCode;
 use serde::{Deserialize, Serialize};
 pub use state_calls::owned_rooms::OwnerPolicy;

@@ -4,16 +4,16 @@
 use std::{slice, time::Duration};
 
 use axum::{Json, extract::State, http::StatusCode};
+use cluster_http::{
+    Error,
+    endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters, Right},
+};
 use im_server::rest::ChatCaller;
 use media_api::LibraryJson;
 use media_library::AssetRecord;
 use media_model::{
     asset::{AssetSource, AssetState},
     unit::Timestamp,
-};
-use platform_http::{
-    Error,
-    endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters, Right},
 };
 use proto::{
     error::{ErrorCode, NodeError},

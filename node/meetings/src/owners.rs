@@ -3,12 +3,12 @@
 use std::sync::atomic::Ordering;
 
 use axum::{Json, extract::State};
-use im_core::requests;
-use im_server::rest::ChatCaller;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use im_core::requests;
+use im_server::rest::ChatCaller;
 use proto::{
     error::ErrorCode,
     im::{AccountState, UserId},

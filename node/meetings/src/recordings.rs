@@ -4,16 +4,16 @@
 use std::collections::BTreeMap;
 
 use axum::{Json, extract::State, http::StatusCode};
+use cluster_http::{
+    Caller, Error,
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
+};
 use im_server::rest::ChatCaller;
 use media_api::{Scope, invalid};
 use media_library::{Search, Term};
 use media_model::{
     asset::{Asset, AssetSource, AssetState, PlaybackUrls},
     unit::Timestamp,
-};
-use platform_http::{
-    Caller, Error,
-    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
 };
 use proto::{
     error::{ErrorCode, NodeError},

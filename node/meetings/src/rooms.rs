@@ -7,14 +7,14 @@ use axum::{
     http::{StatusCode, header},
     response::{IntoResponse as _, Response},
 };
-use im_server::rest::ChatCaller;
-use media_api::LibraryJson;
-use media_model::unit::Timestamp;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, PathParameters, Right},
     idempotency,
 };
+use im_server::rest::ChatCaller;
+use media_api::LibraryJson;
+use media_model::unit::Timestamp;
 use proto::{error::ErrorCode, id::RoomName, im::UserId, store::View};
 use rooms_routes::own_url;
 use schemars::JsonSchema;

@@ -2,8 +2,8 @@
 
 use std::ops::RangeInclusive;
 
+use cluster_http::Error;
 use jiff::{SignedDuration, Span, Timestamp, civil::DateTime, tz::TimeZone};
-use platform_http::Error;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_calls::owned_rooms::Schedule;

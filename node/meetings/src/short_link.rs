@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use axum::Json;
-use platform_http::{Error, rate_limit::network_of};
+use cluster_http::{Error, rate_limit::network_of};
 use proto::error::ErrorCode;
 use schemars::JsonSchema;
 use serde::Deserialize;

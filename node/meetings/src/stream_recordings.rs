@@ -4,10 +4,10 @@
 
 use std::ops::RangeInclusive;
 
+use cluster_http::Error;
 use media_api::invalid;
 use media_library::{AssetRecord, Change, Search, Term};
 use media_model::{asset::AssetSource, unit::Timestamp};
-use platform_http::Error;
 use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,

@@ -6,15 +6,15 @@ use axum::{
     extract::State,
     http::{StatusCode, header, uri::Authority},
 };
-use im_server::rest::ChatCaller;
-use media_api::LibraryJson;
-use media_model::unit::Timestamp;
-use platform_auth::stream_keys;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters, Right},
     idempotency,
 };
+use im_server::rest::ChatCaller;
+use media_api::LibraryJson;
+use media_model::unit::Timestamp;
+use platform_auth::stream_keys;
 use proto::{error::ErrorCode, id::StreamName, ingress::StreamKey, store::View};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,13 +1,13 @@
 //! The routes that give an owned room or stream to another account.
 
 use axum::{extract::State, http::StatusCode};
-use im_core::requests;
-use im_server::rest::ChatCaller;
-use media_api::LibraryJson;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use im_core::requests;
+use im_server::rest::ChatCaller;
+use media_api::LibraryJson;
 use proto::{
     error::ErrorCode,
     id::{RoomName, StreamName},

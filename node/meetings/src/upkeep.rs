@@ -3,9 +3,9 @@
 
 use std::{collections::BTreeSet, slice};
 
+use cluster_http::Error;
 use im_server::Announcer;
 use media_library::Change;
-use platform_http::Error;
 use proto::error::{ErrorCode, NodeError};
 use state_calls::owned_rooms::{
     self, DeletedStream, DiscardedRecording, HostedRecording, OwnedRoomCommand, OwnedRooms,

@@ -1,16 +1,16 @@
 //! What the short links of streams and recordings give to their holders.
 
 use axum::{Json, extract::State};
+use cluster_http::{
+    Error,
+    endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints},
+};
 use im_server::rest::ChatCaller;
 use live_core::url_signing;
 use media_api::LibraryJson;
 use media_library::AssetRecord;
 use media_model::{asset::AssetState, unit::Timestamp};
 use media_playback::AssetShare;
-use platform_http::{
-    Error,
-    endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints},
-};
 use proto::error::{ErrorCode, NodeError};
 use schemars::JsonSchema;
 use serde::Serialize;

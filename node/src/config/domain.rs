@@ -67,7 +67,7 @@ impl Config {
     /// lacks.
     pub(super) fn certificate_warnings(&self) -> Vec<String> {
         let certificate = self.turn.cert_file.clone();
-        let of_turn = platform_tls::Config { certificate, port: 0, ..self.tls.clone() };
+        let of_turn = cluster_tls::Config { certificate, port: 0, ..self.tls.clone() };
         let tls = if self.tls.is_enabled() { &self.tls } else { &of_turn };
 
         let https = self.domain.as_ref().filter(|_| tls.port != 0 && !self.behind_proxy);

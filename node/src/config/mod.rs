@@ -473,7 +473,7 @@ impl Config {
 
     /// The path under which clients reach the node, without a final slash.
     pub(crate) fn path_prefix(&self) -> anyhow::Result<&str> {
-        platform_http::path_prefix::parse_setting(&self.path_prefix)
+        cluster_http::path_prefix::parse_setting(&self.path_prefix)
             .map_err(|fault| anyhow::anyhow!("path_prefix {fault}"))
     }
 

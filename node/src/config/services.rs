@@ -4,15 +4,15 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use applications::SealingSecret;
+use cluster_http::rate_limit::{Limits, Rate};
+use cluster_store::{Collection, VolumeSettings};
 use platform_auth::{
     KeySettings, Token,
     secret::{Secret, Secrets},
 };
-use platform_http::rate_limit::{Limits, Rate};
+use platform_files::Bucket;
 use proto::room::RoomSettings;
 use rooms_signal::node_api::RoomPolicy;
-use storage_io::Bucket;
-use storage_store::{Collection, VolumeSettings};
 
 use super::Config;
 
@@ -137,12 +137,12 @@ impl Config {
         self.library_settings().engines()
     }
 
-    pub(crate) fn store_settings(&self) -> anyhow::Result<storage_store::Settings> {
+    pub(crate) fn store_settings(&self) -> anyhow::Result<cluster_store::Settings> {
         let Self { storage, data, live, .. } = self;
         let usual_folder = data.join(Collection::Recordings.name());
         let library = self.library.storage.volume(storage, data);
 
-        Ok(storage_store::Settings {
+        Ok(cluster_store::Settings {
             data: data.clone(),
             config: *storage,
             files: self.files.volume(storage, data)?,

@@ -77,7 +77,7 @@ pub(crate) struct Config {
     pub(crate) rtc: Rtc,
     /// [HTTPS](../operating/tls.md) is on if a certificate or domains are given. A reload applies
     /// changes to new connections, but turning HTTPS on or off needs a restart.
-    pub(crate) tls: platform_tls::Config,
+    pub(crate) tls: cluster_tls::Config,
     /// The embedded [TURN server](../operating/turn.md) is on if one of its ports is set.
     pub(crate) turn: sfu_turn::Config,
     /// The defaults of [rooms](../calls/rooms.md). A reload applies them to new requests and
@@ -95,7 +95,7 @@ pub(crate) struct Config {
     pub(crate) files: im_files::Config,
     /// How a cluster [keeps copies](../operating/storage.md) of chat's files, assets and
     /// recordings.
-    pub(crate) storage: storage_store::Config,
+    pub(crate) storage: cluster_store::Config,
     /// [SMS](../chat/sms.md). Give all nodes the same section. Prices and budgets share one unit
     /// of your choice.
     pub(crate) sms: notify_sms::Config,
@@ -125,7 +125,7 @@ pub(crate) struct Config {
     pub(crate) cluster: cluster_join::Settings,
     /// [Operators](../operating/operators.md) sign in to the console, and an audit log records who
     /// did what. Give all nodes the same section.
-    pub(crate) operators: operators::OperatorsConfig,
+    pub(crate) operators: cluster_operators::OperatorsConfig,
     /// Limits of the HTTP port. A reload applies them to new requests and connections.
     pub(crate) limit: Limit,
     /// How long the node waits before it takes a peer for gone. Each timeout is from 1 to 600
@@ -511,14 +511,14 @@ impl Default for Config {
             brand: gateway::BrandConfig::default(),
             embed: gateway::EmbedConfig::default(),
             rtc: Rtc::default(),
-            tls: platform_tls::Config::default(),
+            tls: cluster_tls::Config::default(),
             turn: sfu_turn::Config::default(),
             room: Room::default(),
             chat: Chat::default(),
             push: notify_push::Config::default(),
             callbacks: notify_callbacks::Config::default(),
             files: im_files::Config::default(),
-            storage: storage_store::Config::default(),
+            storage: cluster_store::Config::default(),
             sms: notify_sms::Config::default(),
             library: crate::library::LibraryConfig::default(),
             media: crate::library::MediaConfig::default(),
@@ -537,7 +537,7 @@ impl Default for Config {
             skip_entries: Vec::new(),
             accepts_lost_log: false,
             skip_commands: Vec::new(),
-            operators: operators::OperatorsConfig::default(),
+            operators: cluster_operators::OperatorsConfig::default(),
             limit: Limit::default(),
             timeouts: TimeoutsConfig::default(),
             log: Log::default(),

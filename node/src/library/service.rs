@@ -12,6 +12,10 @@ use axum::{
     http::{HeaderMap, Uri},
     response::Response,
 };
+use cluster_http::ApiState;
+use cluster_log::LogClient;
+use cluster_mesh::Mesh;
+use cluster_store::Store;
 use futures_util::future::BoxFuture;
 use im_server::Chat;
 use live_routes::LiveApi;
@@ -33,15 +37,11 @@ use media_sandbox::Sandbox;
 use media_sources::Sources;
 use media_speech::Speech;
 use media_tasks::Tasks;
-use mesh::Mesh;
 use platform_auth::{Keys, Reloadable};
-use platform_http::ApiState;
-use platform_log::LogClient;
 use proto::im::live_chat::LiveChatId;
 use rooms_signal::web_egress::WebEgresses;
 use rooms_webhooks::{ArchiveObject, Webhooks};
 use sfu_shard::ShardHandle;
-use storage_store::Store;
 
 use crate::library::{Settings, latency};
 

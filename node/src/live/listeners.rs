@@ -1,11 +1,11 @@
 //! Opens the listeners for encoders: RTMP, RTMPS with the certificate of `[tls]`, and SRT.
 
+use cluster_tls::Tls;
 use live_origin::{
     rtmp::RtmpServer,
     srt::{self, SrtServer},
 };
 use live_service::LiveService;
-use platform_tls::Tls;
 use tokio::net::TcpListener;
 
 use crate::config::Config;

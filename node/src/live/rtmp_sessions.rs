@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use cluster_http::endpoint::Endpoints;
 use gateway::{GatewayState, livekit::join::admit_peerless};
 use live_service::{
     LiveService,
     rtmp_sessions::{Admission, AdmittedJoin},
 };
-use platform_http::endpoint::Endpoints;
 
 /// Starts serving RTMP sessions, and returns their endpoints.
 pub(crate) fn endpoints(gateway: &GatewayState, live: &LiveService) -> Endpoints<()> {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use platform_log::LogClient;
+use cluster_log::LogClient;
 use proto::{
     error::NodeError,
     grant::ParticipantKind,

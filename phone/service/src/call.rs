@@ -11,6 +11,7 @@ use std::{
     time::Duration,
 };
 
+use cluster_http::{Error, rate_limit::TokenBucket};
 use phone_core::{
     call::{Call, LocalEnd},
     diagnosis::{Awaited, CallFacts, Symptom},
@@ -19,7 +20,6 @@ use phone_core::{
     rtp::Keystroke,
     sdp::{MasterKey, Negotiator},
 };
-use platform_http::{Error, rate_limit::TokenBucket};
 use proto::id::{Identity, RoomName};
 use sfu_shard::api::TapBurst;
 use state_calls::agents::{Outcome, Status};

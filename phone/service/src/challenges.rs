@@ -3,8 +3,8 @@
 
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
+use cluster_http::rate_limit::network_of;
 use parking_lot::Mutex;
-use platform_http::rate_limit::network_of;
 use proto::time::LogTime;
 use state_telephony::sip_calls::{self, Direction, SipCall};
 use tokio::{

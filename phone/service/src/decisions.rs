@@ -1,6 +1,6 @@
 //! Applies to a call what the hosts of its meeting have decided; see [`ArrivingTelephone`].
 
-use platform_http::Error;
+use cluster_http::Error;
 use proto::{
     error::ErrorCode,
     grant::{Grant, ParticipantKind},

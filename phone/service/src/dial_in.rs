@@ -4,11 +4,11 @@
 //! other for a guests' invite link of its maker. So whatever ends the link ends the PIN.
 
 use axum::{Json, extract::State, response::NoContent};
-use livekit_protocol::{self as lk, sip_dispatch_rule::Rule};
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
 };
+use livekit_protocol::{self as lk, sip_dispatch_rule::Rule};
 use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},

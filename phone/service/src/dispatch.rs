@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use cluster_http::rate_limit::network_of;
 use phone_core::{
     flow::Flow,
     message::{ALLOW, Message},
 };
-use platform_http::rate_limit::network_of;
 
 use crate::{
     refusals::Refusal,

@@ -1,7 +1,7 @@
 //! Why a call ends, in the terms of the operator, the far end and the room.
 
+use cluster_http::Error;
 use phone_core::{call::CallEnd, diagnosis::Symptom, message::Status};
-use platform_http::Error;
 use proto::{error::ErrorCode, room::LeaveReason};
 
 /// The end of a call.

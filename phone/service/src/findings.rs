@@ -5,9 +5,9 @@
 
 use std::collections::HashMap;
 
+use cluster_http::Error;
 use conditions::{Condition, MINUTE};
 use parking_lot::Mutex;
-use platform_http::Error;
 use proto::{error::ErrorCode, room::LeaveReason};
 use state_telephony::{
     sip_calls::{SipCallCommand, SipCalls},

@@ -34,6 +34,8 @@
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
+use cluster_http::Error;
+use cluster_log::Demand;
 use livekit_protocol::{self as pb, sip_dispatch_rule::Rule};
 use phone_core::{
     address::Uri,
@@ -43,8 +45,6 @@ use phone_core::{
     message::Message,
     sdp::MediaPolicy,
 };
-use platform_http::Error;
-use platform_log::Demand;
 use proto::{
     error::{ErrorCode, NodeError},
     grant::{Grant, ParticipantKind},

@@ -6,9 +6,9 @@ use std::{
 };
 
 use bytes::Bytes;
+use cluster_http::Error;
 use livekit_protocol::{self as pb, data_packet::Value};
 use phone_core::rtp::{Key, Keystroke};
-use platform_http::Error;
 use prost::Message as _;
 use proto::{
     grant::{Grant, ParticipantKind, Permission},

@@ -6,13 +6,13 @@ use std::{
     time::Duration,
 };
 
+use cluster_http::Error;
 use live_core::phone_protocol::PhoneCodec;
 use livekit_protocol as pb;
 use phone_core::{
     message::Headers,
     sdp::{Encryption, MediaPolicy},
 };
-use platform_http::Error;
 
 pub(crate) const PIN_KEYS_MAX: usize = 16;
 const RINGS_FOR: Duration = Duration::from_mins(3);

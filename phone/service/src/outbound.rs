@@ -3,6 +3,7 @@
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
+use cluster_http::Error;
 use livekit_protocol as pb;
 use phone_core::{
     address::{Uri, quoted},
@@ -11,7 +12,6 @@ use phone_core::{
     flow::Flow,
     rtp::Keystroke,
 };
-use platform_http::Error;
 use proto::{
     error::{ErrorCode, NodeError},
     grant::Grant,

@@ -1,11 +1,11 @@
 //! The list of calls, and the messages of each.
 
 use axum::{Json, extract::State};
-use platform_auth::KeyGrant;
-use platform_http::{
+use cluster_http::{
     ApiState, Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
 };
+use platform_auth::KeyGrant;
 use proto::error::{ErrorCode, NodeError};
 use rooms_routes::RoomsApi;
 use schemars::JsonSchema;

@@ -3,6 +3,7 @@
 
 use std::{net::IpAddr, sync::Arc};
 
+use cluster_http::rate_limit::network_of;
 use livekit_protocol::{self as pb, sip_dispatch_rule::Rule};
 use phone_core::{
     address::Uri,
@@ -11,7 +12,6 @@ use phone_core::{
     message::Message,
 };
 use platform_auth::guessing::Weakness;
-use platform_http::rate_limit::network_of;
 use state_telephony::trunks::{
     InboundScope, IncomingCall, Network, PhoneNumber, PinDigest, Scope, SipEntry, TrunkMismatch,
     application_of_number, best_trunk, matching_rules,

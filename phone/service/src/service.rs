@@ -9,7 +9,9 @@ use std::{
     time::Duration,
 };
 
-use mesh::Mesh;
+use cluster_http::{Error, Reach};
+use cluster_log::LogClient;
+use cluster_mesh::Mesh;
 use parking_lot::Mutex;
 use phone_core::{
     call::LocalEnd,
@@ -17,8 +19,6 @@ use phone_core::{
     message::Message,
 };
 use platform_auth::{Reloadable, secret::Secret};
-use platform_http::{Error, Reach};
-use platform_log::LogClient;
 use platform_outbound::is_private;
 use proto::error::{ErrorCode, NodeError};
 use rooms_control::{IngressRequest, TapRequest};

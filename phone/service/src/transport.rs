@@ -8,13 +8,13 @@ use std::{
     time::Duration,
 };
 
+use cluster_http::rate_limit::network_of;
 use live_origin::{Dialer, TcpOrTls};
 use parking_lot::Mutex;
 use phone_core::{
     flow::{Flow, Listener, Transport},
     message::{MESSAGE_BYTES_MAX, Malformed, Message},
 };
-use platform_http::rate_limit::network_of;
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::{TcpListener, TcpStream, UdpSocket},

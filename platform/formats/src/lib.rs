@@ -7,12 +7,12 @@
 //! use std::io::Cursor;
 //!
 //! let mut upload = Cursor::new(b"GIF89a\x02\0\x01\0\0\0\0\x21\xFE\x02hi\0;");
-//! let found = storage_formats::inspect(&mut upload)?;
+//! let found = platform_formats::inspect(&mut upload)?;
 //! assert_eq!(found.media_type.mime(), "image/gif");
 //! let mut clean = Vec::new();
 //! found.write_clean(&mut upload, &mut clean)?;
 //! assert_eq!(clean, b"GIF89a\x02\0\x01\0\0\0\0;");
-//! # Ok::<(), storage_formats::Error>(())
+//! # Ok::<(), platform_formats::Error>(())
 //! ```
 //!
 //! A cleaned file has the same type, size and orientation, and nothing more to remove.

@@ -1,6 +1,6 @@
 //! HTTP without the replicated state: errors, limits, and routes that describe themselves.
 //!
-//! `platform-http` adds authentication and the log, and re-exports all of this. A crate that needs
+//! `cluster-http` adds authentication and the log, and re-exports all of this. A crate that needs
 //! neither uses this one, so that an edit of `state-machine` does not recompile it.
 //!
 //! Codemap: [`endpoint`] how a route is declared; [`error`] errors in each protocol's form;

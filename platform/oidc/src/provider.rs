@@ -3,7 +3,7 @@
 use std::{fmt, time::Duration};
 
 use conditions::{Condition, MINUTE};
-use platform_http_core::{Error, json::quoted};
+use platform_http::{Error, json::quoted};
 use proto::error::{ErrorCode, NodeError};
 use reqwest::{Client, RequestBuilder, header};
 use serde::{Deserialize, de::DeserializeOwned};

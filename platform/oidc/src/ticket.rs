@@ -3,7 +3,7 @@
 use aws_lc_rs::digest::{SHA256, digest};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use platform_auth::secret::Secret;
-use platform_http_core::Error;
+use platform_http::Error;
 use proto::error::{ErrorCode, NodeError};
 use url::Url;
 

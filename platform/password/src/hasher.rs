@@ -9,7 +9,7 @@ use std::{
 use argon2::{Argon2, password_hash::PasswordHasher as _};
 use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 use parking_lot::Mutex;
-use platform_http_core::Error;
+use platform_http::Error;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::PasswordHash;
@@ -173,7 +173,7 @@ fn forms(password: String) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use argon2::{Argon2, password_hash::PasswordHasher as _};
-    use platform_http_core::Error;
+    use platform_http::Error;
 
     use super::{Hasher, WAITING_MAX};
 

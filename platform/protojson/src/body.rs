@@ -1,7 +1,7 @@
 //! A message as the body of a typed endpoint.
 
 use axum::response::{IntoResponse, Response};
-use platform_http_core::{
+use platform_http::{
     Error,
     endpoint::{Content, JsonBody, JsonChange, RequestBody, ResponseBody},
     rest::respond,

@@ -1,6 +1,6 @@
 //! Messages of the protobuf schema as JSON, read as leniently as clients write them.
 //!
-//! It is apart from `platform-http`, so that a change of the schema recompiles only the services
+//! It is apart from `cluster-http`, so that a change of the schema recompiles only the services
 //! whose bodies it describes.
 //!
 //! Codemap: [`pb`] the messages; [`ProtoJson`] one as the body of an endpoint; [`message`] reads
@@ -13,6 +13,6 @@ pub mod normalise;
 pub mod time;
 
 /// Types generated from the schema.
-pub use im_schema as pb;
+pub use proto_schema as pb;
 
 pub use self::body::ProtoJson;

@@ -1,6 +1,6 @@
 //! Request bodies as messages of the schema.
 
-use platform_http_core::Error;
+use platform_http::Error;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 

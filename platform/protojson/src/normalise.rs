@@ -9,7 +9,7 @@
 use std::{collections::BTreeMap, fmt, sync::OnceLock};
 
 use pbjson::private::BytesDeserialize;
-use platform_http_core::{
+use platform_http::{
     error::FieldError,
     json::{is_own, is_typo, quoted, type_name},
 };
@@ -364,7 +364,7 @@ fn messages() -> &'static Messages {
     static MESSAGES: OnceLock<Messages> = OnceLock::new();
     MESSAGES.get_or_init(|| {
         let all: Map<String, Value> =
-            serde_json::from_str(im_schema::JSON_SCHEMAS).unwrap_or_default();
+            serde_json::from_str(proto_schema::JSON_SCHEMAS).unwrap_or_default();
         let fields = |schema: &Value| {
             let properties = schema.get("properties")?.as_object()?.iter();
             Some(properties.map(|(name, of)| (name.clone(), Kind::of(&all, of))).collect())
@@ -381,7 +381,7 @@ fn check_base64(text: &str) -> Result<(), FieldError> {
 
 #[cfg(test)]
 mod tests {
-    use im_schema::Custom;
+    use proto_schema::Custom;
     use serde_json::{Map, Value, json};
 
     use super::{Transport, normalise_fields, read};

@@ -5,7 +5,7 @@
 
 use std::ops::RangeInclusive;
 
-use platform_http_core::Error;
+use platform_http::Error;
 use proto::time::LogTime;
 
 /// March 1973 in milliseconds, and the year 5138 in seconds.

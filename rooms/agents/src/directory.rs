@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use bytes::Bytes;
-use mesh::{Channel, Mesh};
+use cluster_mesh::{Channel, Mesh};
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
 use state_calls::agents::JobKey;

@@ -2,8 +2,8 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use mesh::{Channel, Mesh};
-use platform_log::{LogClient, Subscription, Update};
+use cluster_log::{LogClient, Subscription, Update};
+use cluster_mesh::{Channel, Mesh};
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,

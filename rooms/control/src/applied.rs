@@ -16,7 +16,7 @@
 //!
 //! **The roster decides, and sessions follow.** A session opens only for a participant that the
 //! roster has at this node, and goes when that participant does. `self.rooms()` is never ahead of
-//! the command whose events are handled. The order of updates is [`platform_log::Subscription`]'s.
+//! the command whose events are handled. The order of updates is [`cluster_log::Subscription`]'s.
 //!
 //! ```text
 //! Ann joins at node 1, and a moderator removes her at node 2:
@@ -36,7 +36,7 @@
 
 use std::collections::VecDeque;
 
-use platform_log::{SubmitError, Update};
+use cluster_log::{SubmitError, Update};
 use proto::{
     application::ApplicationRefusal,
     error::ErrorCode,
@@ -98,7 +98,7 @@ impl Control {
                     reached,
                 ))) = &error
                 {
-                    platform_log::count_limit_refusal(reached);
+                    cluster_log::count_limit_refusal(reached);
                 }
                 self.refuse(then, error.into());
             }

@@ -53,8 +53,8 @@ mod track_timeout;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 
+use cluster_log::{LogClient, Subscription};
 use platform_auth::Reloadable;
-use platform_log::{LogClient, Subscription};
 use proto::{
     id::{Identity, NodeId, ParticipantSid, PeerId, RoomName, ShardId, TrackKey, TrackSid},
     media::{Codec, ConnectionQuality, Mid},

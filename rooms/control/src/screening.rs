@@ -1,6 +1,6 @@
 //! The senders of room commands, by which the log client screens what clients have filled.
 
-use platform_log::{CommandSender, Screening};
+use cluster_log::{CommandSender, Screening};
 use proto::room::{
     RoomCommand,
     command::{ParticipantAction, RoomAction},

@@ -1,7 +1,7 @@
 //! The operator's view of agents: `/v1/agents`.
 
 use axum::extract::{FromRef, State};
-use platform_http::{
+use cluster_http::{
     ApiState, Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints},
 };

@@ -2,7 +2,7 @@
 //! which is when operators look.
 
 use axum::{extract::State, http::request::Parts};
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
     rest::query_of,

@@ -2,7 +2,7 @@
 //! server API and WHIP.
 //!
 //! It listens on no port: the gateway serves its [`endpoints`]. A capability is a module with an
-//! entry in `CAPABILITIES`; [`platform_http::endpoint`] says how a route is declared.
+//! entry in `CAPABILITIES`; [`cluster_http::endpoint`] says how a route is declared.
 //!
 //! Codemap: [`RoomsApi`] the handlers' state, the check of admission, and the wait for tracks;
 //! `admissions` locks, waiting rooms, invite links and breakout rooms; `agents` their workers and
@@ -18,7 +18,7 @@ mod own_url;
 mod polls;
 mod private_messages;
 
-use platform_http::{ApiState, endpoint::Endpoints};
+use cluster_http::{ApiState, endpoint::Endpoints};
 use rooms_agents::AgentService;
 
 pub use self::{

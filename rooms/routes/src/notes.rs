@@ -1,7 +1,7 @@
 //! Endpoints of pinned notes: `/v1/rooms/{room}/notes`.
 
 use axum::extract::State;
-use platform_http::{
+use cluster_http::{
     ApiState, Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
 };

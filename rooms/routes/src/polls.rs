@@ -4,7 +4,7 @@
 use std::collections::HashSet;
 
 use axum::extract::State;
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
 };

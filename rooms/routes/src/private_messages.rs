@@ -4,7 +4,7 @@
 //! reaches the other rooms of the meeting, and can say that the receiver has left. It stores none.
 
 use axum::extract::State;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
 };

@@ -4,7 +4,7 @@ use std::{fmt, net::IpAddr, time::Duration};
 
 use axum::http::{header, request::Parts};
 use futures_util::future::BoxFuture;
-use platform_http_core::client_address;
+use platform_http::client_address;
 use proto::{
     error::ErrorCode,
     id::{NodeId, StreamName},

@@ -3,7 +3,7 @@
 use futures_util::future::BoxFuture;
 use livekit_protocol as pb;
 use platform_auth::Claims;
-use platform_http_core::Error;
+use platform_http::Error;
 use proto::{egress::VideoSpec, unit::Bitrate};
 
 /// The outcome of a call.

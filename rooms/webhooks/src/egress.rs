@@ -6,11 +6,11 @@
 use std::{sync::Arc, time::Duration};
 
 use aws_lc_rs::digest::{SHA256, digest};
-use platform_auth::{Keys, Reloadable, stream_keys};
-use platform_log::{
+use cluster_log::{
     LogClient,
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
+use platform_auth::{Keys, Reloadable, stream_keys};
 use platform_outbound::{GuardedClient, PrivateAddress, Reach};
 use proto::{
     backoff::Backoff,

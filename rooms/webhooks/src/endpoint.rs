@@ -3,9 +3,9 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use aws_lc_rs::digest::{SHA256, digest};
+use cluster_log::LogClient;
 use conditions::{Condition, MINUTE};
 use platform_auth::{Keys, Reloadable, SignError};
-use platform_log::LogClient;
 use platform_outbound::LazyClient;
 use proto::{id::ApplicationName, time::LogTime};
 use reqwest::{

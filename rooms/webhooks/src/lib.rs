@@ -25,8 +25,8 @@ mod worker;
 
 use std::{sync::Arc, time::Duration};
 
+use cluster_log::LogClient;
 use platform_auth::Keys;
-use platform_log::LogClient;
 use proto::{
     id::StreamName,
     recorded_file::RecordedFile,

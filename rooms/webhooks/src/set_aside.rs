@@ -6,7 +6,7 @@
 
 use std::{convert::Infallible, time::Duration};
 
-use platform_log::{Update, jobs::Attempt};
+use cluster_log::{Update, jobs::Attempt};
 use platform_outbound::delivery::TurnEnd;
 use state_machine::outbox::{
     self, Ack, Delivery, Entry, Outbox, OutboxCommand, OutboxEvent, ReceiverId, Webhook, set_aside,

@@ -60,7 +60,7 @@ mod time;
 mod typing;
 mod unsynced;
 
-pub use im_schema as pb;
+pub use proto_schema as pb;
 
 pub use crate::{
     changes::CHANGES_MAX,

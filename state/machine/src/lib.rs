@@ -2,7 +2,7 @@
 //!
 //! A domain states its commands, outputs and events, and applies a command within a
 //! [`Transaction`]. This crate has no I/O, clock or randomness and does not know raft:
-//! `platform-log` submits commands and delivers the results. docs/capabilities.md shows how to add
+//! `cluster-log` submits commands and delivers the results. docs/capabilities.md shows how to add
 //! a domain.
 //!
 //! An edit here recompiles most of the program. So it has only the domains that those of several

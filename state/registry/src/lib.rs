@@ -1,6 +1,6 @@
 //! The list of all domains. Dispatch, followers, due commands and erasure go through it.
 //!
-//! The program hands it to `platform-log`. Every other crate has it only as a dev-dependency, so
+//! The program hands it to `cluster-log`. Every other crate has it only as a dev-dependency, so
 //! that an edit of a domain recompiles no more than the users of that domain's crate.
 //!
 //! `personal_data.txt` says of every table what it holds of a person.

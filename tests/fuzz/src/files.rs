@@ -4,12 +4,12 @@
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use im_core::links::{Links, address_in};
 use platform_auth::secret::Secrets;
-use proto::time::LogTime;
-use state_chat_effects::files::{Address, FileId, Thumbnail};
-use storage_io::{
+use platform_files::{
     RangeRequest,
     tus::{Chunk, Creation},
 };
+use proto::time::LogTime;
+use state_chat_effects::files::{Address, FileId, Thumbnail};
 
 const FILE_BYTES: u64 = 1_000;
 const ANY: Address = Address::original(FileId([7; 16]));
@@ -54,7 +54,7 @@ pub fn link(data: &[u8]) {
 /// A page of a bucket's listing. Entries are only ever taken out of it.
 pub fn bucket_listing(data: &[u8]) {
     let xml = String::from_utf8_lossy(data);
-    let page = storage_io::ListingPage::filter(&xml);
+    let page = platform_files::ListingPage::filter(&xml);
     assert!(page.xml.len() <= xml.len(), "the page grew");
     assert!(page.skipped_keys.is_empty() || page.xml.len() < xml.len(), "a skipped key stayed");
 }

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use storage_formats::mp4::{self, BoxHeader, Mp4Box};
+use platform_formats::mp4::{self, BoxHeader, Mp4Box};
 
 /// How deep boxes are taken for containers.
 const DEPTH_MAX: usize = 16;

@@ -57,7 +57,7 @@ pub(crate) const PURE: &[&str] = &[
     "state-streams",
     "state-telephony",
     "state-registry",
-    "storage-formats",
+    "platform-formats",
     "cluster-health",
     "rooms-whip",
     "live-core",

@@ -4,9 +4,9 @@ use std::{collections::BTreeMap, path::Path, time::Duration};
 
 use anyhow::{Context as _, bail, ensure};
 use futures_util::stream;
+use platform_files::disk;
 use proto::level::Level;
 use reqwest::Method;
-use storage_io::disk;
 
 use super::{
     UNCONFIRMED,

@@ -16,7 +16,7 @@ use anyhow::{Context as _, anyhow, ensure};
 use axum::body::Bytes;
 use background::PacedWriter;
 use futures_util::{Stream, TryStreamExt as _};
-use storage_io::Hashed;
+use platform_files::Hashed;
 
 const COMPRESSED: &str = ".zst";
 const ENCRYPTED: &str = ".zst.age";

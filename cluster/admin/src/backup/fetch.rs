@@ -3,9 +3,9 @@
 use std::{collections::BTreeMap, fmt, io, time::Duration};
 
 use axum::body::Bytes;
+use cluster_store::{Part, PartName};
 use futures_util::{Stream, StreamExt as _, TryStreamExt as _, stream};
 use reqwest::{Method, Response};
-use storage_store::{Part, PartName};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{encoding::Encoded, reader::SharedFile, rows::Inventory, writer::Writer};

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use storage_io::KeptVersions;
-use storage_store::Collection;
+use cluster_store::Collection;
+use platform_files::KeptVersions;
 
 use super::{
     catalog::{ROWS, parse_key},

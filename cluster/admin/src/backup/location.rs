@@ -10,7 +10,7 @@ use std::{
 use anyhow::{Context as _, bail, ensure};
 use axum::body::Bytes;
 use futures_util::{StreamExt as _, stream::BoxStream};
-use storage_io::{Bucket, S3, disk};
+use platform_files::{Bucket, S3, disk};
 use tokio::runtime::Handle;
 
 use super::local_file::LocalFile;

@@ -15,8 +15,8 @@ use std::{
 use anyhow::{Context as _, bail, ensure};
 use axum::body::Bytes;
 use parking_lot::Mutex;
+use platform_files::{Bucket, Listed, disk};
 use proto::time::LogTime;
-use storage_io::{Bucket, Listed, disk};
 use tokio::task::JoinHandle;
 
 use super::location::{Location, PARTIAL};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context as _, ensure};
-use storage_store::{Collection, PartName};
+use cluster_store::{Collection, PartName};
 
 use super::{
     catalog::{Backup, Catalog},

@@ -7,8 +7,8 @@ use std::{
 };
 
 use anyhow::Context as _;
-use storage_io::Hashed;
-use storage_store::{Part, PartName, copy_path};
+use cluster_store::{Part, PartName, copy_path};
+use platform_files::Hashed;
 
 use super::{
     encoding::{Checksum, Encoding, Identities, is_wrong_key},

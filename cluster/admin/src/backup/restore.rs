@@ -12,13 +12,13 @@ use std::{
 
 use anyhow::{Context as _, bail, ensure};
 use cluster_raft::{Member, StartError};
+use cluster_store::{Part, Settings, VolumeSettings, copy_path, own_folder};
+use platform_files::{Bucket, Creation, Ownership, Presence, disk};
 use proto::id::NodeId;
 use state_chat_effects::callbacks;
 use state_cluster::backups;
 use state_machine::{Registry, State, blobs::Place};
 use state_storage::objects::Collection;
-use storage_io::{Bucket, Creation, Ownership, Presence, disk};
-use storage_store::{Part, Settings, VolumeSettings, copy_path, own_folder};
 
 use super::{
     contents::{Contents, Source, introduce, read_rows_only},
@@ -74,7 +74,7 @@ pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
     for collection in Collection::ALL {
         let folder = &into.store.volume(collection).folder;
         ensure!(
-            !storage_store::is_part_of_backups(folder),
+            !cluster_store::is_part_of_backups(folder),
             "{} is part of a location of backups: give the node folders outside it",
             folder.display()
         );

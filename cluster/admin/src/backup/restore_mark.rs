@@ -7,7 +7,7 @@ use std::{
 };
 
 use anyhow::{Context as _, bail, ensure};
-use storage_io::disk;
+use platform_files::disk;
 
 const FILE: &str = "restore-unfinished";
 

@@ -30,9 +30,9 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
+use platform_files::{Bucket, Presence};
 use reqwest::Method;
 use serde::{Deserialize, Serialize};
-use storage_io::{Bucket, Presence};
 
 use super::{
     encoding::{Encoded, Encoding, checksum_text},

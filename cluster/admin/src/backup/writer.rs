@@ -4,8 +4,8 @@ use std::{cell::RefCell, collections::BTreeMap, io};
 
 use anyhow::Context as _;
 use axum::body::Bytes;
+use cluster_store::Collection;
 use futures_util::Stream;
-use storage_store::Collection;
 
 use super::{
     catalog::Catalog,

@@ -15,9 +15,9 @@ use std::{
 };
 
 use cluster_health::verdict::{Fault, Vitals};
+use cluster_mesh::Mesh;
 use cluster_raft::ClusterHandle;
 use futures_util::future::BoxFuture;
-use mesh::Mesh;
 use proto::error::NodeError;
 use tokio::{
     sync::{Semaphore, watch},

@@ -8,8 +8,8 @@ use cluster_health::{
     figures::{Series, Window},
     verdict::{Fault, Vitals},
 };
+use cluster_mesh::{Channel, Mesh, NodeStream};
 use futures_util::{StreamExt as _, future::join_all, stream};
-use mesh::{Channel, Mesh, NodeStream};
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::time::timeout;

@@ -15,12 +15,12 @@ use axum::{
     extract::{Query, State, rejection::QueryRejection},
     http::{HeaderMap, HeaderName, header},
 };
-use cluster_raft::ClusterHandle;
-use futures_util::future::join_all;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, Reply, Unread},
 };
+use cluster_raft::ClusterHandle;
+use futures_util::future::join_all;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,

@@ -13,9 +13,9 @@ use std::{
 };
 
 use cluster_health::verdict::{Facts, FindingCounts, Member, Objects, Verdict, count_findings};
+use cluster_mesh::Transport as _;
 use cluster_raft::{Hello, Role, Status};
 use futures_util::future::join_all;
-use mesh::Transport as _;
 use parking_lot::Mutex;
 use proto::{
     error::{ErrorCode, NodeError},
@@ -45,7 +45,7 @@ pub(crate) struct Survey {
     /// Its `nodes` are the `members` of the facts, in their order.
     pub(crate) status: Status,
     /// `None`: the objects were not counted in time.
-    pub(crate) storage: Option<storage_store::Status>,
+    pub(crate) storage: Option<cluster_store::Status>,
     pub(crate) learners: Learners,
 }
 
@@ -143,7 +143,7 @@ impl Admin {
     async fn count_objects(
         &self,
         deadline: Instant,
-    ) -> (Hellos, Result<storage_store::Status, NodeError>) {
+    ) -> (Hellos, Result<cluster_store::Status, NodeError>) {
         let hellos = self.cluster.hellos().await;
         let answering = hellos.keys().copied().chain([self.cluster.node()]).collect();
 
@@ -165,8 +165,8 @@ impl Admin {
     }
 }
 
-fn objects(storage: &storage_store::Status) -> Vec<Objects> {
-    let count = |status: &storage_store::CollectionStatus| Objects {
+fn objects(storage: &cluster_store::Status) -> Vec<Objects> {
+    let count = |status: &cluster_store::CollectionStatus| Objects {
         collection: status.collection.name(),
         lost: status.lost,
         unavailable: status.unavailable,

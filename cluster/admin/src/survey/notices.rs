@@ -82,7 +82,7 @@ impl Admin {
         &self,
         status: &Status,
         hellos: &Hellos,
-        storage: &Result<storage_store::Status, NodeError>,
+        storage: &Result<cluster_store::Status, NodeError>,
         learners: &Result<Learners, NodeError>,
         stopped_locations: Result<Option<Vec<String>>, NodeError>,
     ) -> Vec<Notice> {
@@ -206,7 +206,7 @@ fn different_versions(hellos: &Hellos) -> Option<String> {
 }
 
 /// All that the store warns of, but the three counts that are findings of their own kinds.
-fn storage_warnings(mut storage: storage_store::Status) -> Vec<String> {
+fn storage_warnings(mut storage: cluster_store::Status) -> Vec<String> {
     for collection in &mut storage.collections {
         (collection.lost, collection.unavailable, collection.under_replicated) = (0, 0, 0);
     }

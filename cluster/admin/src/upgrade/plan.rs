@@ -274,7 +274,7 @@ pub(super) fn serves(node: &Node) -> bool {
 /// Why a node is not ready, unless it only lacks room for files. It votes and serves then, and no
 /// wait would help.
 fn failure_to_serve(process: &ProcessStatus) -> Option<&String> {
-    process.not_ready.as_ref().filter(|reason| !reason.ends_with(storage_store::AT_RESERVE))
+    process.not_ready.as_ref().filter(|reason| !reason.ends_with(cluster_store::AT_RESERVE))
 }
 
 pub(super) fn voters(status: &Status) -> usize {

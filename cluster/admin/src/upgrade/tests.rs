@@ -120,7 +120,7 @@ fn a_restart_keeps_the_quorum_where_one_can_be_kept() {
 #[test]
 fn a_node_at_its_disks_reserve_holds_up_no_restart() {
     let mut status = cluster(3);
-    let reason = format!("the disk of /data {}", storage_store::AT_RESERVE);
+    let reason = format!("the disk of /data {}", cluster_store::AT_RESERVE);
     process(&mut status, 2).not_ready = Some(reason);
     assert_eq!(order(&status), [2, 3, 1]);
     assert!(check_restart(&status, 3, false).is_ok());

@@ -21,10 +21,10 @@ use std::{
 };
 
 use anyhow::Context as _;
+use cluster_log::LogClient;
 use cluster_raft::{ClusterHandle, DataFault, ReclaimStep, ScrubReport};
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
-use platform_log::LogClient;
 use proto::time::LogTime;
 use tokio::sync::mpsc;
 

@@ -8,7 +8,7 @@ use std::{
 };
 
 use anyhow::Context as _;
-use platform_log::Subscription;
+use cluster_log::Subscription;
 use proto::{backoff::Backoff, error::NodeError, id::NodeId, time::LogTime};
 use state_chat_services::erasures::{self, ErasureCommand, Erasures};
 use tokio::time::{sleep, timeout};

@@ -16,9 +16,9 @@ use axum::{
     extract::{FromRef, FromRequestParts, MatchedPath},
     http::{HeaderMap, header, request::Parts},
 };
+use cluster_log::LogClient;
 use percent_encoding::percent_decode_str;
 use platform_auth::{AuthError, Claims, Keys};
-use platform_log::LogClient;
 use proto::{egress::Egress, time::LogTime};
 
 pub use self::{

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use mesh::{
+use cluster_mesh::{
     LinkConflict, PinnedKeys, QuicTransport, Transport,
     pki::{Authority, Identity},
 };

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use mesh::{
+use cluster_mesh::{
     ConnectionClass, QuicTransport, Transport,
     pki::{Authority, Identity},
 };

@@ -8,8 +8,8 @@ mod pending;
 mod recorder;
 mod rest;
 
+use cluster_http::{Caller, rest::AuditedUser};
 use platform_auth::KeyGrant;
-use platform_http::{Caller, rest::AuditedUser};
 use state_operators::{
     audit_log::{ActorKind, AuditActor},
     operators::Operator,

@@ -8,11 +8,11 @@ use axum::{
     http::{Extensions, request::Parts},
     response::Response,
 };
-use parking_lot::Mutex;
-use platform_http::{
+use cluster_http::{
     client_address,
     rest::{AuditedUser, BodyCopy, Decision, pairs},
 };
+use parking_lot::Mutex;
 use state_operators::audit_log::{ActorKind, AuditActor, AuditEntry};
 
 use super::{AuditRecorder, Author, decisions};

@@ -9,9 +9,9 @@ use std::{
     time::Duration,
 };
 
+use cluster_http::rate_limit::RequestLimits;
+use cluster_log::LogClient;
 use parking_lot::Mutex;
-use platform_http::rate_limit::RequestLimits;
-use platform_log::LogClient;
 use proto::id::NodeId;
 use state_operators::audit_log::{
     ActorKind, AuditActor, AuditCommand, AuditEntry, AuditLog, AuditOutcome, AuditPosition,

@@ -1,7 +1,7 @@
 //! The endpoint of the audit log: `/v1/audit-log`.
 
 use axum::extract::State;
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, Unread},
     rest::query_of,

@@ -1,6 +1,6 @@
 //! The name and the role that follow from a provider's claims.
 
-use platform_http::Error;
+use cluster_http::Error;
 use platform_oidc::{Claims, Identity, Redeemed, names_address};
 use state_operators::operators::{Credential, ProviderClaims, Role};
 

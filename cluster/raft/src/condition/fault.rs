@@ -2,7 +2,7 @@
 
 use std::{fmt, io, path::PathBuf};
 
-use mesh::LinkConflict;
+use cluster_mesh::LinkConflict;
 use proto::id::NodeId;
 
 /// Something that a node has found. It reads as whole sentences that end with what to do.

@@ -23,7 +23,7 @@ use std::{
     time::Duration,
 };
 
-use mesh::Transport;
+use cluster_mesh::Transport;
 use parking_lot::Mutex;
 use proto::{
     cluster::{ClusterId, ClusterIdentity},

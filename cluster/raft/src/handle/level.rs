@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use mesh::Service;
+use cluster_mesh::Service;
 use proto::{id::NodeId, level::Level};
 
 use super::ClusterHandle;

@@ -12,7 +12,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use mesh::{Mesh, QuicTransport, RpcClient, Service};
+use cluster_mesh::{Mesh, QuicTransport, RpcClient, Service};
 use proto::{id::NodeId, store::View, time::LogTime};
 use tokio::{
     sync::{Mutex, mpsc, oneshot, watch},

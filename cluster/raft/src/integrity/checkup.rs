@@ -2,8 +2,8 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
+use cluster_mesh::{LinkConflict, Mesh, Service};
 use futures_util::future::join_all;
-use mesh::{LinkConflict, Mesh, Service};
 use openraft::async_runtime::watch::WatchReceiver;
 use proto::id::NodeId;
 

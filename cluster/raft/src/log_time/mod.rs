@@ -21,8 +21,8 @@ use std::{
     time::{Duration, Instant},
 };
 
+use cluster_mesh::{Peers, RpcClient, Service};
 use futures_util::future::join_all;
-use mesh::{Peers, RpcClient, Service};
 use openraft::async_runtime::watch::WatchReceiver;
 use proto::id::NodeId;
 use tokio::{

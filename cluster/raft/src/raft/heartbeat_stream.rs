@@ -3,7 +3,7 @@
 
 use std::{io, time::Duration};
 
-use mesh::{ConnectionClass, FrameReceiver, FrameSender, LinkError, RpcClient, Service};
+use cluster_mesh::{ConnectionClass, FrameReceiver, FrameSender, LinkError, RpcClient, Service};
 use parking_lot::Mutex;
 use proto::id::NodeId;
 use serde::{Serialize, de::DeserializeOwned};
@@ -76,7 +76,7 @@ pub(super) async fn repeat_until_answered<A: DeserializeOwned>(
 mod tests {
     use std::{sync::Arc, time::Duration};
 
-    use mesh::{MemoryNetwork, Mesh};
+    use cluster_mesh::{MemoryNetwork, Mesh};
     use tokio::time::{Instant, timeout};
 
     use super::{FrameReceiver, FrameSender, HeartbeatStream, NodeId, RpcClient};

@@ -9,8 +9,8 @@ use std::{
     time::Duration,
 };
 
+use cluster_mesh::{ConnectionClass, FrameReceiver, FrameSender, LinkError, RpcClient, Service};
 use futures_util::{Stream, StreamExt, stream};
-use mesh::{ConnectionClass, FrameReceiver, FrameSender, LinkError, RpcClient, Service};
 use openraft::{
     OptionalSend, RaftNetworkFactory, RaftNetworkV2, Snapshot,
     async_runtime::watch::WatchReceiver,

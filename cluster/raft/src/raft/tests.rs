@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use mesh::MemoryNetwork;
+use cluster_mesh::MemoryNetwork;
 use openraft::{
     RaftNetworkFactory, RaftNetworkV2, StorageError,
     async_runtime::watch::WatchReceiver,

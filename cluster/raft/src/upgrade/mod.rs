@@ -10,9 +10,9 @@ mod readiness;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
+use cluster_mesh::{Mesh, Peers};
 use conditions::Condition;
 use futures_util::future::join_all;
-use mesh::{Mesh, Peers};
 use openraft::ReadPolicy;
 use parking_lot::Mutex;
 use proto::{

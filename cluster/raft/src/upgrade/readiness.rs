@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use mesh::Peers;
+use cluster_mesh::Peers;
 use proto::{id::NodeId, level::Level};
 use tokio::time::Instant;
 

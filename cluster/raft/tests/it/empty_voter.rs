@@ -9,11 +9,11 @@ use std::{
     },
 };
 
-use cluster_raft::{Config, LinkConfig, Role, Start};
-use futures_util::future::BoxFuture;
-use mesh::{
+use cluster_mesh::{
     Connect, ConnectionClass, Incoming, LinkError, MemoryNetwork, Peers, Stream, Transport,
 };
+use cluster_raft::{Config, LinkConfig, Role, Start};
+use futures_util::future::BoxFuture;
 use proto::id::NodeId;
 use tokio::sync::watch;
 

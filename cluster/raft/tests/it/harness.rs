@@ -12,11 +12,11 @@ use std::{
 };
 
 use bytes::Bytes;
+use cluster_mesh::pki::{Authority, Identity};
 use cluster_raft::{
     ClusterHandle, Config, Event, LinkConfig, LogEvents, Member, ProposeError, Role, Start,
     StateMachine, Unreadable, log, start,
 };
-use mesh::pki::{Authority, Identity};
 use proto::{
     id::NodeId,
     level::Level,

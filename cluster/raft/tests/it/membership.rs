@@ -1,8 +1,8 @@
 //! Tests of membership changes.
 
 use bytes::Bytes;
+use cluster_mesh::Channel;
 use cluster_raft::{ChangeError, Config, LinkConfig, Role, Start};
-use mesh::Channel;
 use proto::id::NodeId;
 use tokio::time::timeout;
 

@@ -1,7 +1,7 @@
 //! Tests of links, channels and streams between nodes.
 
+use cluster_mesh::Channel;
 use cluster_raft::Start;
-use mesh::Channel;
 use proto::id::NodeId;
 use tokio::time::timeout;
 

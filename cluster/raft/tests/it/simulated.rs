@@ -2,11 +2,11 @@
 
 use std::{collections::BTreeMap, fs, sync::Arc, time::Duration};
 
-use cluster_raft::{Config, DataFault, LinkConfig, Role, Start, TimeSource};
-use futures_util::future::BoxFuture;
-use mesh::{
+use cluster_mesh::{
     Connect, ConnectionClass, Incoming, LinkError, MemoryNetwork, Peers, Stream, Transport,
 };
+use cluster_raft::{Config, DataFault, LinkConfig, Role, Start, TimeSource};
+use futures_util::future::BoxFuture;
 use proto::{id::NodeId, time::LogTime};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt, duplex},

@@ -12,7 +12,7 @@ mod trash;
 
 use std::{sync::Arc, time::Duration};
 
-use platform_log::{Subscription, Update};
+use cluster_log::{Subscription, Update};
 use state_chat_effects::files;
 use state_machine::{Domain, blobs};
 use state_storage::objects::{self, ObjectId, Record};

@@ -9,9 +9,9 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
+use platform_files::disk;
 use state_machine::erasure_table;
 use state_storage::objects::{self, Object, ObjectId, Record};
-use storage_io::disk;
 use tokio::fs;
 
 use super::trash;

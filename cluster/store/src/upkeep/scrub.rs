@@ -35,13 +35,13 @@
 use std::{io, path::Path, sync::Arc, time::Duration};
 
 use parking_lot::Mutex;
+use platform_files::disk;
 use proto::{
     error::{ErrorCode, NodeError},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
 use state_storage::objects::{self, Collection, Object, ObjectId, Record};
-use storage_io::disk;
 use tokio::{
     fs,
     sync::Notify,

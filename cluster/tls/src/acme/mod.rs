@@ -16,8 +16,8 @@ mod scrub;
 use std::{path::PathBuf, sync::Arc};
 
 use anyhow::{Result, bail};
-use mesh::Mesh;
-use platform_log::{LogClient, jobs::Runner};
+use cluster_log::{LogClient, jobs::Runner};
+use cluster_mesh::Mesh;
 use proto::time::LogTime;
 use rcgen::KeyPair;
 use state_cluster::certificates::{self, AcmeOrder, Certificate, KeyId, Subject};

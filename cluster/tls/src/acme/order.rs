@@ -6,10 +6,10 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use cluster_log::jobs::{Attempt, AttemptEnd, Worker};
 use instant_acme::{
     AuthorizationStatus, ChallengeStatus, ChallengeType, Order, OrderStatus, RetryPolicy,
 };
-use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use rcgen::{CertificateParams, DistinguishedName, KeyPair};
 use state_cluster::certificates::{
     self, AcmeOrder, Certificate, CertificateCommand, Certificates, Challenge, KeyId, Progress,

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use anyhow::Result;
+use cluster_log::LogClient;
+use cluster_mesh::{Channel, Mesh, NodeStream};
 use futures_util::{StreamExt as _, stream::FuturesUnordered};
-use mesh::{Channel, Mesh, NodeStream};
-use platform_log::LogClient;
 use proto::id::NodeId;
 use rcgen::{KeyPair, PKCS_ECDSA_P256_SHA256};
 use serde::{Deserialize, Serialize};
@@ -127,7 +127,7 @@ impl Peers {
 
 #[cfg(test)]
 mod tests {
-    use mesh::MemoryNetwork;
+    use cluster_mesh::MemoryNetwork;
     use proto::time::LogTime;
     use state_registry::DOMAINS;
 

@@ -12,8 +12,8 @@ mod worker;
 
 use std::sync::{Arc, OnceLock};
 
+use cluster_log::jobs::Runner;
 use platform_auth::Reloadable;
-use platform_log::jobs::Runner;
 use platform_protojson::pb;
 use state_chat_effects::callbacks::PresenceChange;
 use tokio::task::JoinHandle;

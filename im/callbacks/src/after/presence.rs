@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use platform_log::LogClient;
+use cluster_log::LogClient;
 use state_chat_effects::callbacks::{CallbackCommand, Callbacks, PresenceChange};
 use tokio::{sync::mpsc, time::sleep};
 

@@ -6,8 +6,8 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
+use cluster_log::LogClient;
 use conditions::Condition;
-use platform_log::LogClient;
 use state_chat_effects::callbacks::{self, CallbackCommand, Callbacks, Terms};
 use tokio::time::{Instant, sleep};
 

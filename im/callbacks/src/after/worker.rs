@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use conditions::{Condition, MINUTE};
-use platform_log::{
+use cluster_log::{
     LogClient, Subscription, Update,
     jobs::{Attempt, AttemptEnd, Worker},
 };
+use conditions::{Condition, MINUTE};
 use platform_outbound::delivery::{self, Acks, Change, Turn, TurnEnd};
 use proto::error::NodeError;
 use state_chat_effects::callbacks::{

@@ -194,7 +194,7 @@ fn refusal(fields: &Map<String, Value>) -> NodeError {
     }
 }
 
-fn changes(mut fields: Map<String, Value>) -> Result<Changes, platform_http::error::FieldError> {
+fn changes(mut fields: Map<String, Value>) -> Result<Changes, cluster_http::error::FieldError> {
     let name = pb::CallbackAnswer::NAME;
     let ignored = normalise::normalise_fields(name, &mut fields, Transport::Rest)?;
     // Without `allow`, an unknown key may be another product's way to refuse.

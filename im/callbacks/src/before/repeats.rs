@@ -7,7 +7,7 @@ use std::{
 };
 
 use aws_lc_rs::digest::{SHA256, digest};
-use platform_log::LogClient;
+use cluster_log::LogClient;
 use proto::{
     error::NodeError,
     im::{Actor, ChatAction, ChatCommand, ChatReply, Content, command::Send},

@@ -5,9 +5,9 @@
 
 use std::{collections::BTreeSet, mem::discriminant};
 
+use cluster_http::Error;
 use im_core::requests;
 use im_server::review::ReviewSubject;
-use platform_http::Error;
 use platform_protojson::{normalise, pb};
 use proto::im::{
     ChatAction, Content, UserId,

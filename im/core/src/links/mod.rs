@@ -13,9 +13,9 @@ mod tests;
 use std::{fmt, sync::Arc, time::Duration};
 
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
+use cluster_http::{Provenance, provenance_from_text, provenance_to_text};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 use platform_auth::{Reloadable, secret::Secrets};
-use platform_http::{Provenance, provenance_from_text, provenance_to_text};
 use proto::{
     error::ErrorCode,
     im::{UserId, id::SessionId},

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use platform_http::Error;
+use cluster_http::Error;
 use proto::{backoff::Backoff, error::ErrorCode, id::NodeId, im::live_chat::Restriction};
 use tokio::time::Instant;
 

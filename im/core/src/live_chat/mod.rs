@@ -49,13 +49,13 @@ mod viewer_pass;
 
 pub use attendance::LivePosition;
 pub use audience_counts::ReadRequest;
+use cluster_http::Error;
 pub use deletion::Deletion;
 use edge::Edge;
 pub use lease::LeaseRequest;
 use lease::Leases;
 use node_batches::NodeBatches;
 use platform_auth::Claims;
-use platform_http::Error;
 pub use reactions::Reactions;
 use reactions::{Reaction, ReactionCounter};
 use reply::Waiter;

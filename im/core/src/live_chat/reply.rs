@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use platform_http::Error;
+use cluster_http::Error;
 use tokio::sync::oneshot;
 
 use super::LiveChatError;

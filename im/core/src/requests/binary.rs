@@ -1,7 +1,7 @@
 //! Requests in protobuf. A client that does not set `hasPresence` writes them from a schema without
 //! presence, in which a field that is zero is left out.
 
-use platform_http::Error;
+use cluster_http::Error;
 use proto::im::command::{AccountAction, ChatAction, GroupAction};
 
 use super::{ChatRequest, RequestActor, parse};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use platform_http::Error;
+use cluster_http::Error;
 use proto::{
     im::{
         command::OptionsChange,

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use aws_lc_rs::digest::{SHA256, digest};
-use platform_http::Error;
+use cluster_http::Error;
 use proto::{
     im::{
         ChatAction, ClientKey,

@@ -17,12 +17,12 @@ pub mod time;
 
 pub use accounts::{profile, read_platform, read_rules, write_account};
 pub use binary::read as read_binary;
+use cluster_http::Error;
 pub use content::{read as read_content, read_options, read_options_change, write_options_change};
 pub use group::{read_first_rules as read_group_rules, read_kind, read_role, write_plain};
 pub use guard::FrameGuard;
 pub use names::{conversation, device, group_id, unchecked_id, user};
 pub use parse::read;
-use platform_http::Error;
 use proto::{
     error::{ErrorCode, NodeError},
     id::ApplicationName,

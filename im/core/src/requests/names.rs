@@ -5,7 +5,7 @@
 
 use std::str::FromStr;
 
-use platform_http::{Error, Reach};
+use cluster_http::{Error, Reach};
 use proto::im::id::{ConversationId, DeviceId, GroupId, IdError, UserId};
 
 use super::text;

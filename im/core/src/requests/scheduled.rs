@@ -1,6 +1,6 @@
 //! Requests about scheduled messages, and these in wire form.
 
-use platform_http::Error;
+use cluster_http::Error;
 use proto::im::{ChatAction, QueryKind, command::ScheduledMessage};
 
 use super::{ChatRequest, ParseResult, RequestActor, content, parse, text, time};

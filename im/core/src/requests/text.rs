@@ -2,8 +2,8 @@
 
 use std::{collections::BTreeMap, str::FromStr};
 
+use cluster_http::{Error, json::quoted};
 use icu_normalizer::ComposingNormalizerBorrowed;
-use platform_http::{Error, json::quoted};
 use proto::{
     im::{
         id::{ClientKey, ConversationId, GroupId, IdError, Sequence, SessionId, UserId},

@@ -1,6 +1,6 @@
 //! Requests about threads, and threads in wire form.
 
-use platform_http::Error;
+use cluster_http::Error;
 use proto::{
     im::{
         ChatAction, QueryKind, Sequence,

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, atomic::Ordering};
 
-use platform_http::Error;
+use cluster_http::Error;
 use proto::im::ChatReply;
 
 use super::ResumeBuffer;

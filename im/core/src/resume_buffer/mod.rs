@@ -9,8 +9,8 @@ use std::{
 };
 
 use bytes::Bytes;
+use cluster_http::Provenance;
 use parking_lot::{Mutex, MutexGuard};
-use platform_http::Provenance;
 use proto::{
     error::ErrorCode,
     im::id::{DeviceId, SessionId, UserId},

@@ -5,11 +5,11 @@
 
 use aws_lc_rs::{digest, hmac};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
+use cluster_http::{Error, Provenance, provenance_from_text, provenance_to_text};
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use platform_auth::{
     AuthError, KeyGrant, Keys, LEEWAY_S, TOKEN_BYTES_MAX, lineage::OperatorSource,
 };
-use platform_http::{Error, Provenance, provenance_from_text, provenance_to_text};
 use proto::{
     id::ApplicationName,
     im::{

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use cluster_http::Error;
 use platform_auth::{
     AuthError, Token,
     fixtures::{NOW_S, keys},
 };
-use platform_http::Error;
 use proto::im::id::SessionId;
 use serde_json::json;
 
@@ -23,7 +23,7 @@ fn access() -> Access {
         device: "phone".parse().unwrap(),
         login: SessionId(0xfeed),
         epoch: 3,
-        provenance: platform_http::Provenance::default(),
+        provenance: cluster_http::Provenance::default(),
     }
 }
 

@@ -1,6 +1,6 @@
 //! Frames in JSON that have an invalid field: the rest of them is still read.
 
-use platform_http::json::parse;
+use cluster_http::json::parse;
 use serde_json::{Map, Value};
 
 use super::{

@@ -7,21 +7,21 @@
 use std::fmt::Display;
 
 use bytes::{BufMut as _, Bytes, BytesMut};
-use im_schema::nesting::{self, CLIENT_BATCH_TAG, FRAMES_TAG, SERVER_BATCH_TAG};
 use prost::{
     Message as _,
     encoding::{self, WireType},
 };
+use proto_schema::nesting::{self, CLIENT_BATCH_TAG, FRAMES_TAG, SERVER_BATCH_TAG};
 
 pub(crate) mod contents;
 mod json;
 #[cfg(test)]
 mod tests;
 
-/// Types generated from the schema.
-pub use im_schema as pb;
-pub use platform_http::error::FieldError;
+pub use cluster_http::error::FieldError;
 pub use platform_protojson::normalise;
+/// Types generated from the schema.
+pub use proto_schema as pb;
 
 /// Number of the field `push` in `ServerFrame`.
 const PUSH_TAG: u32 = 2;
@@ -52,7 +52,7 @@ pub struct PartialFrame {
     /// Their numbers, and what is wrong with them.
     pub faults: Vec<(u32, FieldError)>,
     /// The others of a batch.
-    pub rest: Option<im_schema::ClientFrame>,
+    pub rest: Option<proto_schema::ClientFrame>,
 }
 
 /// What is read of a frame in protobuf that is not good as a whole.
@@ -94,14 +94,15 @@ impl Codec {
     ///
     /// # Errors
     /// [`DecodeError`] when it is not a frame of the schema, or requests in it are not.
-    pub fn decode(self, frame: &[u8]) -> Result<im_schema::ClientFrame, DecodeError> {
+    pub fn decode(self, frame: &[u8]) -> Result<proto_schema::ClientFrame, DecodeError> {
         match self {
             Self::Protobuf => {
                 let rid = || Number::decode(frame).ok().map(|it| it.rid).filter(|rid| *rid > 0);
                 if !nesting::is_shallow_protobuf(frame, CLIENT_BATCH_TAG) {
                     return Err(DecodeError::of(rid(), "a batch is malformed, or batches nest"));
                 }
-                im_schema::ClientFrame::decode(frame).map_err(|error| DecodeError::of(rid(), error))
+                proto_schema::ClientFrame::decode(frame)
+                    .map_err(|error| DecodeError::of(rid(), error))
             }
             Self::Json if !nesting::is_shallow_json(frame) => {
                 Err(DecodeError::of(json::rid(frame), "batches or other lists nest too deep"))
@@ -113,7 +114,7 @@ impl Codec {
 
     /// Writes a frame.
     #[must_use]
-    pub fn encode(self, frame: &im_schema::ServerFrame) -> Bytes {
+    pub fn encode(self, frame: &proto_schema::ServerFrame) -> Bytes {
         match self {
             Self::Protobuf => frame.encode_to_vec().into(),
             // Nothing in the schema can fail to be written: keys are strings and numbers are
@@ -124,8 +125,8 @@ impl Codec {
 
     /// Encodes a push: a frame without a request id.
     #[must_use]
-    pub fn push(self, body: im_schema::server_frame::Body) -> Bytes {
-        self.encode(&im_schema::ServerFrame { rid: 0, push: 0, body: Some(body) })
+    pub fn push(self, body: proto_schema::server_frame::Body) -> Bytes {
+        self.encode(&proto_schema::ServerFrame { rid: 0, push: 0, body: Some(body) })
     }
 
     /// The frame with a push number. `frame` must have none.
@@ -182,7 +183,7 @@ impl Codec {
 /// A push encoded at most once for each codec, for all recipients.
 #[derive(Debug)]
 pub struct Encoded {
-    body: im_schema::ServerFrame,
+    body: proto_schema::ServerFrame,
     frames: [Option<Bytes>; 2],
     /// The push with the names of its attachments in its text, once a recipient has needed that.
     with_names: Option<Box<Self>>,
@@ -191,8 +192,8 @@ pub struct Encoded {
 impl Encoded {
     /// A push that is not encoded yet.
     #[must_use]
-    pub const fn new(body: im_schema::server_frame::Body) -> Self {
-        let body = im_schema::ServerFrame { rid: 0, push: 0, body: Some(body) };
+    pub const fn new(body: proto_schema::server_frame::Body) -> Self {
+        let body = proto_schema::ServerFrame { rid: 0, push: 0, body: Some(body) };
         Self { body, frames: [None, None], with_names: None }
     }
 

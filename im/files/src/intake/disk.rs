@@ -11,7 +11,7 @@ use crate::intake::{Error, Prepared, Thumbnail, worker::Image};
 /// Inspects `upload` and, if it has metadata, writes a copy without into `folder`.
 pub(crate) fn clean(upload: &Path, folder: &Path) -> Result<Prepared, Error> {
     let mut file = File::open(upload)?;
-    let found = storage_formats::inspect(&mut file)?;
+    let found = platform_formats::inspect(&mut file)?;
     let path = if found.is_clean() { upload.to_owned() } else { folder.join("clean") };
     if !found.is_clean() {
         let mut copy = BufWriter::new(File::create(&path)?);

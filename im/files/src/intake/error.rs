@@ -2,7 +2,7 @@
 
 use std::io;
 
-use storage_formats::Damage;
+use platform_formats::Damage;
 
 /// Why an upload cannot be prepared.
 #[derive(Debug, thiserror::Error)]
@@ -18,11 +18,11 @@ pub enum Error {
     Io(#[from] io::Error),
 }
 
-impl From<storage_formats::Error> for Error {
-    fn from(error: storage_formats::Error) -> Self {
+impl From<platform_formats::Error> for Error {
+    fn from(error: platform_formats::Error) -> Self {
         match error {
-            storage_formats::Error::Damaged(damage) => Self::Damaged(damage),
-            storage_formats::Error::Io(error) => Self::Io(error),
+            platform_formats::Error::Damaged(damage) => Self::Damaged(damage),
+            platform_formats::Error::Io(error) => Self::Io(error),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use storage_formats::{MediaType, Size};
+use platform_formats::{MediaType, Size};
 
 /// An upload that is ready to be kept.
 #[derive(Clone, Debug, PartialEq, Eq)]

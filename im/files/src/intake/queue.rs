@@ -8,7 +8,7 @@ use std::{
     thread,
 };
 
-use storage_formats::Kind;
+use platform_formats::Kind;
 use tokio::sync::Semaphore;
 
 use crate::intake::{Error, Prepared, disk, worker};

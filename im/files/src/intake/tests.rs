@@ -2,7 +2,7 @@
 
 use std::{fs, os::unix::fs::PermissionsExt as _, path::PathBuf, task::Poll};
 
-use storage_formats::{MediaType, Size};
+use platform_formats::{MediaType, Size};
 use tempfile::TempDir;
 
 use crate::intake::{Error, Intake, Prepared, Variant, queue::QUEUE_MAX};

@@ -11,9 +11,9 @@ use std::{
     time::Duration,
 };
 
+use platform_formats::{MediaType, Size};
 use platform_worker::mixer_command;
 use serde::Deserialize;
-use storage_formats::{MediaType, Size};
 use tokio::{
     io::{AsyncRead, AsyncReadExt as _},
     time::timeout,
@@ -131,7 +131,7 @@ fn parse(output: &[u8]) -> Option<Answer> {
 
 /// Accepts a JPEG or PNG that is no larger than its variant.
 fn check_image(variant: Variant, bytes: &[u8]) -> Option<Image> {
-    let found = storage_formats::inspect(&mut Cursor::new(bytes)).ok()?;
+    let found = platform_formats::inspect(&mut Cursor::new(bytes)).ok()?;
     let size = found.size().filter(|size| size.side() <= variant.side())?;
     let media_type = found.media_type;
     matches!(media_type, MediaType::Jpeg | MediaType::Png).then(|| Image {

@@ -3,16 +3,16 @@
 use std::{cmp::Reverse, collections::BTreeMap};
 
 use axum::{extract::State, http::request::Parts};
-use futures_util::future::join_all;
-use im_server::rest::ChatCaller;
-use platform_http::{
+use cluster_http::{
     Error, LowerRole,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use cluster_store::FilesRequest;
+use futures_util::future::join_all;
+use im_server::rest::ChatCaller;
 use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::NodeId, im::UserId, store::View, time::LogTime};
 use state_chat_effects::files::{self, File, FileCommand, FileId, Position};
-use storage_store::FilesRequest;
 
 use super::{Api, file_id, info, is_in_charge, is_in_reach, require_owner};
 use crate::{

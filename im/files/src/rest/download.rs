@@ -6,21 +6,21 @@ use axum::{
     http::{HeaderValue, Method, Uri, header, request::Parts},
     response::Response,
 };
+use cluster_http::{
+    Error, Reach,
+    endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, Unread},
+};
+use cluster_store::FilesRequest;
 use futures_util::TryStreamExt as _;
 use im_core::links::Links;
 use im_server::rest::ChatCaller;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use platform_http::{
-    Error, Reach,
-    endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, Unread},
-};
+use platform_files::RangeRequest;
+use platform_formats::MediaType;
 use proto::error::ErrorCode;
 use state_chat_effects::files::{self, File, Stage, Variant};
 use state_chat_services::exports;
 use state_storage::objects;
-use storage_formats::MediaType;
-use storage_io::RangeRequest;
-use storage_store::FilesRequest;
 
 use super::Api;
 use crate::fetch::Source;

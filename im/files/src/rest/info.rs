@@ -2,13 +2,13 @@
 
 use im_core::requests::output;
 use im_server::rest::ChatCaller;
+use platform_formats::{Kind, MediaType};
 use platform_protojson::pb;
 use proto::im::{
     Content,
     message::{self, Preview},
 };
 use state_chat_effects::files::{Address, File, Part, Stored, Thumbnail, Usage, Variant};
-use storage_formats::{Kind, MediaType};
 
 use super::Api;
 use crate::Limits;

@@ -9,8 +9,8 @@ mod uploads;
 use std::{ops::Deref, sync::Arc};
 
 use axum::extract::FromRef;
+use cluster_http::{Error, rest::Endpoints};
 use im_server::{Chat, rest::ChatCaller};
-use platform_http::{Error, rest::Endpoints};
 use proto::error::{ErrorCode, NodeError};
 use state_chat_effects::files::{File, FileId};
 

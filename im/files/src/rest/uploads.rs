@@ -5,14 +5,14 @@ use axum::{
     http::{Method, StatusCode, header, request::Parts},
     response::{IntoResponse as _, Response},
 };
-use im_server::rest::ChatCaller;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, Right, Unread},
 };
+use im_server::rest::ChatCaller;
+use platform_files::tus::{self, Chunk, Creation};
 use proto::error::ErrorCode;
 use state_chat_effects::files::{FileCommand, FileId};
-use storage_io::tus::{self, Chunk, Creation};
 use storage_peers::{
     Pieces,
     upload::{authenticate, detached},

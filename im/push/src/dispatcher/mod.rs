@@ -16,12 +16,12 @@ use std::{
     time::Duration,
 };
 
-use parking_lot::{Mutex, MutexGuard};
-use platform_auth::Reloadable;
-use platform_log::{
+use cluster_log::{
     LogClient, Subscription, Update,
     jobs::{Attempt, AttemptEnd, Worker},
 };
+use parking_lot::{Mutex, MutexGuard};
+use platform_auth::Reloadable;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     store::{RESTORED_AT_KEY, View},

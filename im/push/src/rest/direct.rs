@@ -1,10 +1,10 @@
 //! Tests and calls.
 
 use axum::extract::State;
+use cluster_http::{Error, endpoint::ApiRequest};
 use im_core::requests;
 use im_server::rest::ChatCaller;
 use notify_providers::Outcome;
-use platform_http::{Error, endpoint::ApiRequest};
 use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},

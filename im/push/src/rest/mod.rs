@@ -7,11 +7,11 @@ mod status;
 mod targets;
 
 use axum::extract::FromRef;
-use im_server::{Chat, rest::ChatCaller};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{Endpoint, Endpoints},
 };
+use im_server::{Chat, rest::ChatCaller};
 use platform_protojson::pb;
 use proto::{error::ErrorCode, im::UserId, store::View};
 use serde_json::{Value, json};

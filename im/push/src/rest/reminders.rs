@@ -7,13 +7,13 @@ use axum::{
     extract::{FromRequestParts, State},
     http::request::Parts,
 };
-use platform_auth::{REMINDS_CLAIM, viewing::Viewing};
-use platform_http::{
+use cluster_http::{
     Error, client_address,
     endpoint::{ApiRequest, JsonBody as _, Right},
     has_claim,
     rate_limit::network_of,
 };
+use platform_auth::{REMINDS_CLAIM, viewing::Viewing};
 use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::StreamName};
 use state_chat_services::push::Address;

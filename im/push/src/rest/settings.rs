@@ -1,12 +1,12 @@
 //! A user's settings, and quiet hours as people write them.
 
 use axum::extract::State;
-use im_server::rest::ChatCaller;
-use jiff::tz::TimeZone;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, JsonChange as _},
 };
+use im_server::rest::ChatCaller;
+use jiff::tz::TimeZone;
 use platform_protojson::{ProtoJson, normalise, pb};
 use serde_json::{Map, Value};
 use state_chat_services::push::{

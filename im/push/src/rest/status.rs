@@ -1,8 +1,8 @@
 //! The operator's view of push.
 
 use axum::extract::State;
+use cluster_http::{Error, endpoint::ApiRequest};
 use im_server::rest::ChatCaller;
-use platform_http::{Error, endpoint::ApiRequest};
 use platform_protojson::{ProtoJson, pb};
 use state_chat_services::push::{self, Dispatch, Kind};
 use state_machine::jobs::Job;

@@ -2,13 +2,13 @@
 
 use axum::extract::State;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use im_core::requests;
-use im_server::rest::ChatCaller;
-use notify_providers::{Providers, Registration, TargetError, Vendor};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, PathParameters},
 };
+use im_core::requests;
+use im_server::rest::ChatCaller;
+use notify_providers::{Providers, Registration, TargetError, Vendor};
 use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},

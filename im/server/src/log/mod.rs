@@ -5,15 +5,15 @@ mod room_closure;
 mod search;
 mod soft_state;
 
+use cluster_http::Reach;
+use cluster_log::{
+    CommandSender, LogClient, Screening, SubmitError, Submitter, Subscription, Update,
+};
+use cluster_mesh::Mesh;
 use im_core::node_api::{
     CommandReply, CompletedCommand, NodeEvent, NodeEvents, Request, RequestError, Requests,
 };
 use im_search::Index;
-use mesh::Mesh;
-use platform_http::Reach;
-use platform_log::{
-    CommandSender, LogClient, Screening, SubmitError, Submitter, Subscription, Update,
-};
 use proto::{
     error::ErrorCode,
     id::NodeId,

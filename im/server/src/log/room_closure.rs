@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use platform_log::{
+use cluster_log::{
     LogClient,
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };

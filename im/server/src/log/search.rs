@@ -2,9 +2,9 @@
 
 use std::{cell::Cell, sync::Arc, time::Duration};
 
+use cluster_log::LogClient;
 use im_core::node_api::RequestError;
 use im_search::Index;
-use platform_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     im::{Answer, UserId, query::Search},

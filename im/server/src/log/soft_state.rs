@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use cluster_mesh::{Channel, Mesh, Peers};
 use im_core::node_api::{NodeEvent, PeerMessage};
-use mesh::{Channel, Mesh, Peers};
 use proto::id::NodeId;
 use tokio::sync::mpsc;
 

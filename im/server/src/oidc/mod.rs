@@ -15,8 +15,8 @@ mod rest;
 use std::{sync::Arc, time::Duration};
 
 use axum::extract::FromRef;
+use cluster_http::{ApiState, endpoint::Endpoints};
 use platform_auth::{Reloadable, secret::Secrets};
-use platform_http::{ApiState, endpoint::Endpoints};
 use platform_oidc::Provider;
 use proto::{im::UserId, store::View};
 use serde_json::{Value, json};

@@ -5,10 +5,10 @@
 
 use std::{sync::Arc, time::Duration};
 
+use cluster_http::Error;
 use conditions::Condition;
 use futures_util::future::join_all;
 use platform_auth::{Reloadable, secret::Secrets};
-use platform_http::Error;
 use platform_oidc::{Claims, CurrentClaims, FreshTokens, Identity, Provider, Refreshed};
 use proto::{im::UserId, level::Rule, time::LogTime};
 use state_chat::ChatRows;

@@ -3,12 +3,12 @@
 use std::net::IpAddr;
 
 use axum::extract::State;
-use im_core::requests;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, PathParameters, Unread},
     rate_limit::network_of,
 };
+use im_core::requests;
 use platform_oidc::{Identity, Provider, Purpose, Redeemed, Ticket};
 use platform_protojson::{ProtoJson, pb};
 use proto::{

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use axum::extract::{Path, State};
-use im_core::requests::{self, output};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints},
     idempotency,
     rate_limit::network_of,
     rest::{Decision, idempotency_key, query_of},
 };
+use im_core::requests::{self, output};
 use platform_password::PasswordHash;
 use platform_protojson::{ProtoJson, pb};
 use proto::{

@@ -4,18 +4,18 @@ use axum::{
     extract::{FromRef, FromRequestParts},
     http::request::Parts,
 };
+use cluster_http::{
+    Error, Provenance, Reach,
+    endpoint::Right,
+    idempotency::Name,
+    rest::{AuditedUser, idempotency_key, pairs},
+};
 use im_core::{
     links::Links,
     requests,
     token::{Bearer, TokenOrigin, User},
 };
 use platform_auth::{AuthError, Token, lineage::Lineage};
-use platform_http::{
-    Error, Provenance, Reach,
-    endpoint::Right,
-    idempotency::Name,
-    rest::{AuditedUser, idempotency_key, pairs},
-};
 use proto::{
     error::{ErrorCode, NodeError},
     id::ApplicationName,

@@ -1,14 +1,14 @@
 //! Calls in conversations: start, answer, join and decline.
 
 use axum::extract::State;
-use im_core::requests;
-use platform_auth::{Token, lineage::Lineage};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters, Unread},
     idempotency,
 };
-use platform_log::Demand;
+use cluster_log::Demand;
+use im_core::requests;
+use platform_auth::{Token, lineage::Lineage};
 use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},

@@ -1,7 +1,7 @@
 //! What a moderator has decided, for the audit log of who did what.
 
 use axum::Extension;
-use platform_http::{endpoint::Reply, rest::Decision};
+use cluster_http::{endpoint::Reply, rest::Decision};
 use platform_protojson::{ProtoJson, pb};
 
 /// The response `Done`, which carries a decision.

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use axum::extract::State;
-use im_core::live_chat::gifts::{write_envelope, write_share};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use im_core::live_chat::gifts::{write_envelope, write_share};
 use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, im::limit::PAGE_MAX};
 use state_chat_services::{

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use axum::{Extension, extract::State};
-use im_core::requests;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, PathParameters, Reply},
     json::{is_typo, quoted},
     rest::{Decision, pairs, query_of},
 };
+use im_core::requests;
 use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},

@@ -1,11 +1,11 @@
 //! Gifts in live chats: a back end reports those that it has charged for, and reads the ranking.
 
 use axum::extract::State;
-use im_core::live_chat::gifts::write_ranking;
-use platform_http::{
+use cluster_http::{
     Error, Reach,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use im_core::live_chat::gifts::write_ranking;
 use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, im::limit::PAGE_MAX};
 use state_chat_services::{

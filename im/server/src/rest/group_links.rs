@@ -1,11 +1,11 @@
 //! Invitation links of groups. A code is never part of a path, because paths are logged.
 
 use axum::{extract::State, http::request::Parts};
-use im_core::requests;
-use platform_http::{
+use cluster_http::{
     Error, Reach,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters, Unread},
 };
+use im_core::requests;
 use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use im_core::requests;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use im_core::requests;
 use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, im::limit::PAGE_MAX};
 use state_chat::GroupModerator;

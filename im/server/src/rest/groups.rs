@@ -1,11 +1,11 @@
 //! Group endpoints for back ends only.
 
 use axum::extract::State;
-use im_core::requests::{self, output};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
+use im_core::requests::{self, output};
 use platform_protojson::{ProtoJson, pb};
 use proto::im::{Answer, ConversationId, id::GroupId, query::QueryKind};
 use state_chat::ChatRows;

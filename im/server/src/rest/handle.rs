@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use axum::extract::State;
 use bytes::Bytes;
-use im_core::requests::{self, ChatRequest, FrameGuard, RequestActor, output};
-use platform_http::{
+use cluster_http::{
     Error, LowerRole,
     endpoint::{ApiRequest, Endpoints, PathParameters},
     idempotency::{self, Name},
     rest::{encode, pairs, query_of, respond},
 };
+use im_core::requests::{self, ChatRequest, FrameGuard, RequestActor, output};
 use platform_protojson::{
     normalise::{self, Transport},
     pb,

@@ -4,15 +4,15 @@ use axum::{
     extract::{FromRequestParts, Path, State},
     http::request::Parts,
 };
-use im_core::{
-    live_chat::{Deletion, LiveChatError, MESSAGE_BYTES_MAX},
-    requests,
-};
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, Right},
     has_claim,
     rest::{Decision, admit},
+};
+use im_core::{
+    live_chat::{Deletion, LiveChatError, MESSAGE_BYTES_MAX},
+    requests,
 };
 use platform_protojson::{ProtoJson, pb};
 use prost::Message as _;

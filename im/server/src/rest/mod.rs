@@ -28,7 +28,7 @@ mod routes;
 mod sessions;
 mod settings;
 
-use platform_http::{Error, endpoint::Endpoints};
+use cluster_http::{Error, endpoint::Endpoints};
 use proto::store::View;
 
 pub use self::caller::ChatCaller;

@@ -2,7 +2,7 @@
 
 use std::{fmt::Display, str::FromStr};
 
-use platform_http::Error;
+use cluster_http::Error;
 use proto::im::{
     Answer, Query, QueryKind,
     query::{Page, PageOf},

@@ -2,8 +2,8 @@
 
 use std::{net::IpAddr, time::Duration};
 
+use cluster_http::Error;
 use im_core::token::User;
-use platform_http::Error;
 use platform_password::PasswordHash;
 use proto::{
     error::{ErrorCode, NodeError},

@@ -1,7 +1,7 @@
 //! Search of people by name.
 
 use axum::extract::State;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };

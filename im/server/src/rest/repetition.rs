@@ -5,7 +5,7 @@
 
 use axum::http::request::Parts;
 use bytes::Bytes;
-use platform_http::{
+use cluster_http::{
     Error,
     idempotency::{self, Name},
     rest::{encode, idempotency_key},

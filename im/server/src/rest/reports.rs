@@ -1,14 +1,14 @@
 //! Reports of messages and users: users add them, and moderators work through the queue.
 
 use axum::extract::State;
-use im_core::{
-    links::Links,
-    requests::{self, output},
-};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
     rest::Decision,
+};
+use im_core::{
+    links::Links,
+    requests::{self, output},
 };
 use platform_protojson::{ProtoJson, pb};
 use prost::Message as _;

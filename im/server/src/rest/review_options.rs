@@ -1,6 +1,6 @@
 //! The fields `noCallbacks` and `context`, which every change may have in its body or its query.
 
-use platform_http::{Error, rest::pairs};
+use cluster_http::{Error, rest::pairs};
 use serde_json::{Map, Value};
 
 use crate::review::ReviewOptions;

@@ -5,14 +5,14 @@
 use std::{net::IpAddr, time::Duration};
 
 use axum::{extract::State, http::StatusCode};
-use im_core::{
-    requests,
-    token::{Access, refresh_hash},
-};
-use platform_http::{
+use cluster_http::{
     Error, Provenance,
     endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints},
     rate_limit::network_of,
+};
+use im_core::{
+    requests,
+    token::{Access, refresh_hash},
 };
 use platform_protojson::{ProtoJson, pb};
 use proto::{

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use axum::extract::State;
-use im_core::requests::{self, output::millis};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
+use im_core::requests::{self, output::millis};
 use platform_protojson::{ProtoJson, pb};
 use proto::im::{
     Answer, ChatCommand, Query, Settings, account::DevicePolicy, command::ChatAction,

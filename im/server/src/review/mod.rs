@@ -9,8 +9,8 @@ mod subject;
 
 use std::fmt::Debug;
 
+use cluster_http::Provenance;
 use futures_util::future::BoxFuture;
-use platform_http::Provenance;
 use proto::{
     error::NodeError,
     im::{ChatAction, DeviceId, UserId},

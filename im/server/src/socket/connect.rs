@@ -2,6 +2,8 @@
 
 use std::{net::IpAddr, sync::Arc};
 
+use cluster_http::{Error, rate_limit::SocketPermit};
+use cluster_log::EndingWatch;
 use im_core::{
     requests::output,
     resume_buffer::{Close, Owner, ResumeBuffer},
@@ -11,8 +13,6 @@ use im_core::{
         pb::{self, client_frame, server_frame::Body},
     },
 };
-use platform_http::{Error, rate_limit::SocketPermit};
-use platform_log::EndingWatch;
 use proto::{error::ErrorCode, im::id::DeviceId};
 use tokio::time::{Instant, timeout};
 

@@ -4,13 +4,13 @@
 
 use std::{fmt::Display, sync::Arc};
 
+use cluster_http::{Error, Provenance, has_claim};
 use im_core::{
     live_chat::{AccessProof, ChatMember, HostProof, RoomToken},
     resume_buffer::{Owner, ResumeBuffer},
     wire::Codec,
 };
 use platform_auth::{Claims, WATCHES_CLAIM};
-use platform_http::{Error, Provenance, has_claim};
 use proto::{
     error::{ErrorCode, NodeError},
     im::{LiveChatId, id::DeviceId},

@@ -9,21 +9,21 @@ use axum::{
     response::{IntoResponse as _, Response},
     routing::get,
 };
-use platform_http::Provenance;
+use cluster_http::Provenance;
 
 mod connect;
 mod frame_socket;
 mod guest;
 mod session;
 
-use im_core::{
-    token::{Bearer, User},
-    wire::Codec,
-};
-use platform_http::{
+use cluster_http::{
     Error,
     client_address::address,
     endpoint::{Anonymous, Endpoint},
+};
+use im_core::{
+    token::{Bearer, User},
+    wire::Codec,
 };
 use proto::error::ErrorCode;
 use serde_json::{Value, json};

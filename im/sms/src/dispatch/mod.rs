@@ -11,7 +11,7 @@ mod recorder;
 
 use std::{sync::Arc, time::Duration};
 
-use platform_log::{
+use cluster_log::{
     LogClient, Subscription, Update,
     jobs::{Attempt, AttemptEnd, Worker},
 };

@@ -1,7 +1,7 @@
 //! Reports on their way to the log, in batches.
 
+use cluster_log::LogClient;
 use notify_carriers::Ack;
-use platform_log::LogClient;
 use state_chat_services::sms::{Report, Sms, SmsCommand};
 use tokio::sync::mpsc;
 

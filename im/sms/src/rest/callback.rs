@@ -6,11 +6,11 @@ use axum::{
     http::header::CONTENT_TYPE,
     response::{IntoResponse as _, Response},
 };
-use notify_carriers::{CallbackError, CallbackRequest, Protocol, Report};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{Anonymous, ApiRequest, Content, Endpoint, Endpoints, PathParameters, Unread},
 };
+use notify_carriers::{CallbackError, CallbackRequest, Protocol, Report};
 use platform_protojson::{ProtoJson, pb};
 use proto::error::{ErrorCode, NodeError};
 use state_chat_services::sms::SmsCommand;

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use axum::extract::State;
-use im_server::rest::ChatCaller;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use im_server::rest::ChatCaller;
 use platform_protojson::{ProtoJson, pb};
 use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, Serialize};

@@ -9,13 +9,13 @@ use axum::{
     extract::{FromRequestParts as _, State},
     http::{header::AUTHORIZATION, request::Parts},
 };
-use im_core::requests;
-use im_server::{Mint, rest::ChatCaller, review};
-use platform_http::{
+use cluster_http::{
     Error, client_address,
     endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, Unread},
     rate_limit::network_of,
 };
+use im_core::requests;
+use im_server::{Mint, rest::ChatCaller, review};
 use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},

@@ -3,12 +3,12 @@
 use std::{sync::Arc, time::Duration};
 
 use axum::extract::State;
-use im_core::requests::time::timestamp;
-use im_server::rest::ChatCaller;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use im_core::requests::time::timestamp;
+use im_server::rest::ChatCaller;
 use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},

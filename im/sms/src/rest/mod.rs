@@ -10,7 +10,7 @@ mod status;
 
 use std::collections::BTreeMap;
 
-use platform_http::{Error, endpoint::Endpoints};
+use cluster_http::{Error, endpoint::Endpoints};
 use platform_protojson::ProtoJson;
 use proto::error::NodeError;
 use serde::{

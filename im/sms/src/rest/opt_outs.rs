@@ -3,11 +3,11 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use axum::extract::State;
-use im_server::rest::ChatCaller;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use im_server::rest::ChatCaller;
 use platform_protojson::{ProtoJson, pb};
 use proto::error::ErrorCode;
 use state_chat_services::sms::{

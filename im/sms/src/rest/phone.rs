@@ -1,11 +1,11 @@
 //! The number of an account.
 
 use axum::extract::State;
-use im_server::rest::ChatCaller;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
+use im_server::rest::ChatCaller;
 use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, im::UserId};
 use state_chat_services::sms::{

@@ -1,12 +1,12 @@
 //! The state of carriers, budgets and statistics.
 
 use axum::extract::State;
-use im_server::rest::ChatCaller;
-use jiff::{civil::Date, tz::TimeZone};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
+use im_server::rest::ChatCaller;
+use jiff::{civil::Date, tz::TimeZone};
 use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, store::View, time::LogTime};
 use state_chat_services::sms::{

@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use storage_formats::mp4::{BoxHeader, Mp4Box, boxes};
+use platform_formats::mp4::{BoxHeader, Mp4Box, boxes};
 
 use super::{AUDIO_TRACK, VIDEO_HZ, VIDEO_TRACK, gaps};
 use crate::media::Time;

@@ -168,10 +168,10 @@ impl Capacity {
         Self { permits: Arc::new(Semaphore::new(limit)), in_use }
     }
 
-    fn acquire(&self) -> Result<Permit, platform_http_core::Error> {
+    fn acquire(&self) -> Result<Permit, platform_http::Error> {
         let Ok(permit) = Arc::clone(&self.permits).try_acquire_owned() else {
             refusals("limit").increment(1);
-            return Err(platform_http_core::Error::Overloaded);
+            return Err(platform_http::Error::Overloaded);
         };
         self.in_use.increment(1);
         Ok(Permit { _permit: permit, in_use: self.in_use.clone() })

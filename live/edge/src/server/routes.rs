@@ -10,7 +10,7 @@ use axum::{
 use bytes::Bytes;
 use live_origin::registry::StreamError;
 use platform_auth::stream_keys;
-use platform_http_core::{
+use platform_http::{
     Error,
     endpoint::{Anonymous, Content, Endpoint, Endpoints},
 };

@@ -6,7 +6,7 @@ use ffmpeg_next::{
     software::scaling::{Context as Scaler, Flags},
     util::format::Pixel,
 };
-use storage_formats::{CodePoints, Orientation, Size};
+use platform_formats::{CodePoints, Orientation, Size};
 
 use super::colour;
 

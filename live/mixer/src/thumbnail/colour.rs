@@ -1,7 +1,7 @@
 //! Colours that the numbers of ITU-T H.273 describe: from YCbCr to RGB, and from there to sRGB.
 
 use ffmpeg_next::{color, ffi, frame::Video as RawFrame};
-use storage_formats::CodePoints;
+use platform_formats::CodePoints;
 
 /// The value of every field that says nothing.
 pub(super) const UNSPECIFIED: u8 = 2;

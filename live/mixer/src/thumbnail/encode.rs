@@ -31,7 +31,7 @@ pub(super) fn thumbnail(
     let frame = bitmap.to_ycbcr()?;
     // The encoder writes its version into a comment.
     let (mut encoded, mut jpeg) = (Cursor::new(still::jpeg_of_bt601(&frame)?), Vec::new());
-    storage_formats::inspect(&mut encoded)?.write_clean(&mut encoded, &mut jpeg)?;
+    platform_formats::inspect(&mut encoded)?.write_clean(&mut encoded, &mut jpeg)?;
     if let Some(profile) = profile {
         let body = [b"ICC_PROFILE\0\x01\x01", profile].concat();
         let length = u16::try_from(body.len() + 2)?.to_be_bytes();
@@ -44,7 +44,7 @@ fn png_profile_chunk(profile: &[u8]) -> anyhow::Result<Vec<u8>> {
     // The profile's name, and the method of compression.
     let mut body = ZlibEncoder::new(b"icc\0\0".to_vec(), Compression::default());
     body.write_all(profile)?;
-    Ok(storage_formats::png_chunk(*b"iCCP", &body.finish()?))
+    Ok(platform_formats::png_chunk(*b"iCCP", &body.finish()?))
 }
 
 fn png(mut frame: RawFrame) -> anyhow::Result<Vec<u8>> {

@@ -3,7 +3,7 @@
 
 use anyhow::{Context as _, ensure};
 use ffmpeg_next::{codec, frame::Video as RawFrame};
-use storage_formats::{HeifCodec, HeifImage, HeifLayer, HeifTile, MediaType, Region, Size};
+use platform_formats::{HeifCodec, HeifImage, HeifLayer, HeifTile, MediaType, Region, Size};
 
 use super::{Image, PIXELS_MAX, bitmap::Bitmap, colour, decode_packet, icc};
 

@@ -20,8 +20,8 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 use ffmpeg_next::{Codec, Dictionary, Packet, codec, decoder, frame::Video as RawFrame, threading};
+use platform_formats::{Inspection, Kind, MediaType, Size};
 use rustix::process::Resource;
-use storage_formats::{Inspection, Kind, MediaType, Size};
 
 use self::bitmap::Bitmap;
 use crate::sandbox;
@@ -70,7 +70,7 @@ pub(crate) fn run(
     mut out: impl Write,
 ) -> anyhow::Result<()> {
     let sides = sides.map(|side| side.parse()).collect::<Result<Vec<u32>, _>>()?;
-    let found = storage_formats::inspect(&mut file)?;
+    let found = platform_formats::inspect(&mut file)?;
     let side = sides.last().copied().unwrap_or(BLURHASH_SIDE);
     let (image, duration_ms) = decode(file, &found, side)?;
     let previews = image.map(|image| previews(&image, &found, &sides)).transpose()?;

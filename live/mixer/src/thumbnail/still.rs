@@ -2,7 +2,7 @@
 
 use anyhow::{Context as _, bail, ensure};
 use ffmpeg_next::{codec, frame::side_data};
-use storage_formats::{Inspection, MediaType, Region};
+use platform_formats::{Inspection, MediaType, Region};
 
 use super::{Image, PIXELS_MAX, bitmap::Bitmap, colour, decode_packet, icc};
 
@@ -28,7 +28,8 @@ pub(super) fn decode(file: Vec<u8>, found: &Inspection, side: u32) -> anyhow::Re
     ensure!(pixels <= pixels_max, "{pixels} pixels are over the limit of {pixels_max}");
     let halvings = if id == codec::Id::MJPEG { halvings(size.side(), side) } else { 0 };
 
-    let first = (id == codec::Id::WEBP).then(|| storage_formats::first_webp_frame(&file)).flatten();
+    let first =
+        (id == codec::Id::WEBP).then(|| platform_formats::first_webp_frame(&file)).flatten();
     let (bytes, region) = first.unwrap_or_else(|| (file, Region::whole(size)));
     // The decoder counts the padding of rows too.
     let frame = decode_packet(&bytes, id, pixels_max + (4 << 20), halvings)?;

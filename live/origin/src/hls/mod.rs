@@ -31,7 +31,7 @@ use live_core::{
 };
 use metrics::Counter;
 use parking_lot::{Mutex, MutexGuard};
-use platform_http_core::files::{FileAnswer, Files};
+use platform_http::files::{FileAnswer, Files};
 use proto::id::StreamName;
 
 pub(crate) use self::serve::{CACHE_LATEST, file, main_playlist, rendition_file, response};

@@ -19,7 +19,7 @@ use live_core::{
     hls::{BlockingReload, Query},
     url_signing::is_name,
 };
-use platform_http_core::files::FileResponse;
+use platform_http::files::FileResponse;
 use proto::id::{NodeId, StreamName};
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;

@@ -12,7 +12,7 @@ use live_core::{
     hls::{Availability, File as Kept, LiveEdge, Query, QueryError},
     url_signing::{Network, Protocol},
 };
-use platform_http_core::files::FileResponse;
+use platform_http::files::FileResponse;
 use proto::error::ErrorCode;
 use tokio::time::timeout;
 

@@ -3,7 +3,7 @@
 use std::io;
 
 use axum::{body::Body, http::HeaderMap, response::Response};
-use storage_io::RangeRequest;
+use platform_files::RangeRequest;
 
 use super::{RecordingsInner, location::Location};
 

@@ -10,13 +10,13 @@ use axum::{
     response::Response,
 };
 use live_core::record::is_name;
+use platform_files::Bucket;
 use proto::{
     error::{ErrorCode, NodeError},
     id::ApplicationName,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use storage_io::Bucket;
 
 use super::{
     Label, RecordedFile, Recordings, RecordingsInner, download, location::retry_if_moved,

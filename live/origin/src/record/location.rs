@@ -6,7 +6,7 @@
 use std::{fs::File, io, ops::Range, pin::pin, sync::Arc};
 
 use futures_util::{StreamExt as _, TryStreamExt as _};
-use storage_io::{Bucket, disk};
+use platform_files::{Bucket, disk};
 use tokio::io::AsyncWriteExt as _;
 
 use super::{Catalog, Pieces, RecordingsInner, RemoteFile, StoredFile, files::JOINING};

@@ -42,13 +42,13 @@ use std::{
 use bytes::Bytes;
 use live_core::record::{Naming, Recorder, Rules, Template, VodSegmentIndex};
 use parking_lot::{Mutex, MutexGuard};
+pub use platform_files::S3;
+use platform_files::{Bucket, OwnCluster};
 use proto::{
     egress::Thumbnails,
     id::{EgressId, RoomName, StreamName},
     recorded_file::{RecordedFile, RecordingSource},
 };
-pub use storage_io::S3;
-use storage_io::{Bucket, OwnCluster};
 use tokio::{
     sync::{Notify, Semaphore, broadcast, mpsc, watch},
     task::JoinHandle,

@@ -7,7 +7,7 @@ use live_core::{
     mp4::read::{BoxWalker, FileSection},
     record::is_name,
 };
-use storage_io::Bucket;
+use platform_files::Bucket;
 
 use super::RecordedFile;
 

@@ -10,7 +10,7 @@ use std::{
 
 use live_core::record::is_name;
 use parking_lot::Mutex;
-use storage_io::Bucket;
+use platform_files::Bucket;
 
 use crate::clock::unix_ms;
 

@@ -23,7 +23,7 @@ use live_core::{
     url_signing::{AccessRequest, Protocol},
     utc::Utc,
 };
-use platform_http_core::endpoint::{Anonymous, Endpoint, Endpoints};
+use platform_http::endpoint::{Anonymous, Endpoint, Endpoints};
 
 use super::{
     Recordings, download,

@@ -10,7 +10,7 @@ use std::{
 };
 
 use live_core::{record::is_name, utc::Utc};
-use storage_io::{Bucket, Creation, disk};
+use platform_files::{Bucket, Creation, disk};
 use tokio::time::timeout;
 
 use super::{Event, RecordedFile, RecordingsInner, claims::Claim};

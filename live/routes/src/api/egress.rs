@@ -1,7 +1,7 @@
 //! Egress logic shared by REST and the server API: ids, commands, playback URLs.
 
 use axum::http::{HeaderMap, header};
-use platform_http::{Caller, Error, Provenance};
+use cluster_http::{Caller, Error, Provenance};
 use proto::{
     application::without_prefix,
     egress::{
@@ -388,8 +388,8 @@ impl LiveApi {
         let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
         let authority = text(header::HOST).unwrap_or("localhost");
         let proto = text(header::HeaderName::from_static("x-forwarded-proto"));
-        let is_secure = platform_http::handoff::is_tls(headers)
-            || (self.behind_proxy && proto == Some("https"));
+        let is_secure =
+            cluster_http::handoff::is_tls(headers) || (self.behind_proxy && proto == Some("https"));
         // An IPv6 address has colons of its own, in brackets.
         let name = match authority.rsplit_once(':') {
             Some((name, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) => name,
@@ -433,7 +433,7 @@ impl LiveApi {
         signed_at_s: u64,
     ) -> PlaybackUrls {
         let Host { scheme: http, authority: host, name } = self.host(headers);
-        let prefix = platform_http::path_prefix::current();
+        let prefix = cluster_http::path_prefix::current();
         let maker = self.authenticator.link_maker(caller);
         let query =
             self.config.origin.as_ref().map(|origin| origin.sign(stream, signed_at_s, &maker));

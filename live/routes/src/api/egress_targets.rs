@@ -1,8 +1,8 @@
 //! The push targets of an egress on their way into the log: checked, and sealed.
 
+use cluster_http::Error;
 use futures_util::future::join_all;
 use platform_auth::stream_keys;
-use platform_http::Error;
 use proto::{
     egress::{Reject, Target, reject::Fault, spec::TARGETS_MAX},
     error::{ErrorCode, NodeError},

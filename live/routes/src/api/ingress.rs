@@ -1,8 +1,8 @@
 //! Ingress logic shared by REST, the server API and WHIP: commands, ingest URLs, stream keys.
 
 use axum::http::HeaderMap;
+use cluster_http::{Caller, Credentials, Error};
 use platform_auth::{AuthError, Claims, Token, stream_keys};
-use platform_http::{Caller, Credentials, Error};
 use proto::{
     egress::Target,
     error::{ErrorCode, NodeError},
@@ -213,7 +213,7 @@ fn claims(guest: IngressParticipant, now_s: u64) -> Claims {
 
 /// The WHIP endpoint of a room, whatever it is called.
 fn whip_endpoint(host: &Host<'_>, room: &RoomName) -> Option<String> {
-    let prefix = platform_http::path_prefix::current();
+    let prefix = cluster_http::path_prefix::current();
     let mut url = Url::parse(&format!("{}://{}{prefix}/whip", host.scheme, host.authority)).ok()?;
     url.path_segments_mut().ok()?.push(room.as_str());
     Some(url.into())

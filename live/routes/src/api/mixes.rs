@@ -1,6 +1,6 @@
 //! The logic of mixed streams that REST shares with Tencent Cloud's API.
 
-use platform_http::{Error, Provenance};
+use cluster_http::{Error, Provenance};
 use proto::{
     egress::{Egress, EgressSpec},
     id::{EgressId, StreamName},

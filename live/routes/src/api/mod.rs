@@ -15,7 +15,7 @@ use std::{
 };
 
 use axum::extract::FromRef;
-use platform_http::ApiState;
+use cluster_http::ApiState;
 use platform_protojson::pb;
 use rooms_routes::RoomsApi;
 

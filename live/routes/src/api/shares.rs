@@ -1,7 +1,7 @@
 //! The participants who make egresses and ingresses. Each has a share of the cluster's, which
 //! `state_calls::shares` enforces, and what they have made ends with their removal.
 
-use platform_http::{Caller, Maker, Provenance};
+use cluster_http::{Caller, Maker, Provenance};
 use proto::room::model::NAME_BYTES_MAX;
 use state_calls::shares::{ByUser, MakerLineage, User};
 

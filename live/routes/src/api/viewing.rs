@@ -1,8 +1,8 @@
 //! The admission of a stream's viewer to what outlasts a request: a pass, a reminder, an ingress.
 
+use cluster_http::{Error, with_url_makers};
 use live_core::url_signing::Network;
 use platform_auth::{Token, viewing::Viewing};
-use platform_http::{Error, with_url_makers};
 use proto::{
     egress::Egress,
     id::{RoomName, StreamName},

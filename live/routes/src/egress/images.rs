@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use platform_http::Error;
+use cluster_http::Error;
 use platform_protojson::pb;
 use proto::{
     egress::{

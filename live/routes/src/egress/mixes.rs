@@ -1,7 +1,7 @@
 //! Endpoints of streams that are mixed from other streams: `/v1/streams/{stream}/mix`.
 
 use axum::{extract::State, http::request::Parts};
-use platform_http::{
+use cluster_http::{
     Caller, Error, Provenance,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
 };

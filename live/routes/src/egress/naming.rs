@@ -2,8 +2,8 @@
 //!
 //! Whoever has a stream's URL is its audience, so a name is used again only for the same audience.
 
+use cluster_http::{Caller, Error};
 use platform_auth::{invite_link, secret::Secret};
-use platform_http::{Caller, Error};
 use platform_protojson::pb;
 use proto::{
     egress::{

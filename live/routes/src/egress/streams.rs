@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use axum::extract::State;
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
     rest::query_of,

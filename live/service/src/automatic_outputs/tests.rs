@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use cluster_mesh::{MemoryNetwork, Mesh};
 use futures_util::future::BoxFuture;
 use live_core::{
     failover::{Input, Source},
@@ -12,7 +13,6 @@ use live_origin::{
     StreamRegistry,
     registry::{BackEnd, Grant, Publisher, PublisherSource, Verdict},
 };
-use mesh::{MemoryNetwork, Mesh};
 use platform_auth::Reloadable;
 use proto::id::NodeId;
 

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use cluster_log::{LogClient, Update};
 use live_origin::{
     StreamRegistry,
     registry::{Banned, Eviction, ViewerId},
 };
-use platform_log::{LogClient, Update};
 use proto::time::LogTime;
 use state_streams::stream_bans::{self, StreamBanEvent, StreamBans, Target, Viewer};
 use tokio::time::sleep;

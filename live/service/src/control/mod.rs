@@ -8,8 +8,8 @@ mod rest;
 
 use std::{fmt, time::Duration};
 
+use cluster_log::LogClient;
 use live_origin::StreamRegistry;
-use platform_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,

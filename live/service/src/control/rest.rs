@@ -5,12 +5,12 @@ use axum::{
     extract::{FromRef, State},
     http::{StatusCode, request::Parts},
 };
-use live_origin::{StreamRegistry, registry::ViewerInquiry};
-use platform_http::{
+use cluster_http::{
     ApiState, Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
     rest::pairs,
 };
+use live_origin::{StreamRegistry, registry::ViewerInquiry};
 use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,

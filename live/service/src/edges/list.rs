@@ -6,13 +6,13 @@ use axum::{
     Json,
     extract::{FromRef, State},
 };
-use futures_util::future::join_all;
-use live_edge::{EdgeServer, wire::EdgeStatus};
-use mesh::{Channel, LinkError, Mesh, NodeStream};
-use platform_http::{
+use cluster_http::{
     ApiState, Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, Unread},
 };
+use cluster_mesh::{Channel, LinkError, Mesh, NodeStream};
+use futures_util::future::join_all;
+use live_edge::{EdgeServer, wire::EdgeStatus};
 use proto::id::NodeId;
 use schemars::JsonSchema;
 use serde::Serialize;

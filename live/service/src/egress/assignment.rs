@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use cluster_log::{LogClient, Update, jobs::LeaseKeeper};
 use conditions::Condition;
-use platform_log::{LogClient, Update, jobs::LeaseKeeper};
 use proto::{
     egress::{Egress, EgressEvent, EgressState, EndReason},
     id::EgressId,

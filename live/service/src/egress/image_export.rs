@@ -3,6 +3,7 @@
 use std::io;
 
 use bytes::Bytes;
+use platform_files::Bucket;
 use proto::{
     egress::{
         Egress, EgressCommand, EgressState, File, Thumbnails, command::EgressAction,
@@ -12,7 +13,6 @@ use proto::{
     time::LogTime,
 };
 use state_machine::egress::Egresses;
-use storage_io::Bucket;
 use tokio::{sync::mpsc, task::JoinHandle};
 
 use crate::{buckets::Buckets, path_check::PathCheck, reporter::Reporter};

@@ -8,12 +8,12 @@ use std::{io, ops::Range, path::PathBuf, sync::Arc, time::Duration};
 
 use live_core::record::{PARTIAL_SUFFIX, SegmentPlaylist, VodSegmentIndex};
 use live_origin::record::export::Piece;
+use platform_files::Bucket;
 use proto::{
     egress::{Egress, EgressState, export::SegmentExport},
     id::EgressId,
     time::LogTime,
 };
-use storage_io::Bucket;
 use tokio::{fs, time::sleep};
 use tokio_util::sync::{CancellationToken, DropGuard};
 

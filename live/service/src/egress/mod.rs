@@ -34,9 +34,9 @@ use std::{
     },
 };
 
+use cluster_log::LogClient;
 use live_origin::{Dialer, StreamRegistry, record::Recordings, rtmp::Pusher};
 use platform_auth::Keys;
-use platform_log::LogClient;
 use proto::{egress::Egress, id::EgressId};
 use rooms_control::TapRequest;
 use sfu_shard::api::TapId;

@@ -2,12 +2,12 @@
 //! restarts.
 
 use bytes::Bytes;
+use cluster_log::LogClient;
 use live_core::record::{Rules, Template};
 use live_origin::{
     clock::unix_ms,
     record::{Recording, RecordingOptions, Recordings},
 };
-use platform_log::LogClient;
 use proto::{
     egress::{Egress, Recording as RecordingSpec, Thumbnails},
     id::StreamName,

@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use cluster_log::LogClient;
 use live_core::{
     failover::Input,
     worker_protocol::{FromMixer, Roles},
@@ -10,7 +11,6 @@ use live_origin::{
     registry::{Publisher, PublisherSource, StreamError},
     supervisor::{PipeEvent, RestartPolicy, Supervisor},
 };
-use platform_log::LogClient;
 use proto::{
     backoff::Backoff,
     egress::{

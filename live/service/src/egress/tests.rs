@@ -3,6 +3,7 @@
 use std::{fs, os::unix::fs::PermissionsExt as _, path::PathBuf, sync::Arc};
 
 use bytes::{Bytes, BytesMut};
+use cluster_log::{LogClient, MemoryLog, Subscription};
 use live_core::{
     media::{AudioCodec, AudioConfig, Frame, Time, Unit},
     worker_protocol::{self, FromMixer, ToMixer},
@@ -13,7 +14,6 @@ use live_origin::{
     registry,
 };
 use platform_auth::Keys;
-use platform_log::{LogClient, MemoryLog, Subscription};
 use proto::{
     egress::{
         Egress, EgressCommand, EgressSpec, EgressState, EndReason, Recording,

@@ -16,13 +16,13 @@ use std::{
     time::Duration,
 };
 
-use live_origin::{StreamRegistry, rtmp::Pusher};
-use parking_lot::Mutex;
-use platform_auth::Keys;
-use platform_log::{
+use cluster_log::{
     LogClient, Update,
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
+use live_origin::{StreamRegistry, rtmp::Pusher};
+use parking_lot::Mutex;
+use platform_auth::Keys;
 use proto::{egress::Target, id::StreamName};
 use state_machine::jobs::{JobId, JobKind as _, Jobs};
 use state_streams::forwarding::{ForwardingJob, StreamTarget, TargetStatus, TargetsReport};

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use cluster_log::LogClient;
 use live_core::name_rules::AutomaticOutputs;
 use live_origin::{Dialer, StreamRegistry, rtmp::Pusher};
 use platform_auth::{Keys, stream_keys};
-use platform_log::LogClient;
 use proto::egress::Target;
 use state_machine::jobs::{self, JobId, JobPolicy, Jobs};
 use state_streams::forwarding::{self, ForwardingJob, StreamTarget, TargetState};

@@ -2,10 +2,10 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
+use cluster_log::LogClient;
 use futures_util::future::BoxFuture;
 use live_origin::{StreamRegistry, registry::KeySource};
 use platform_auth::stream_keys;
-use platform_log::LogClient;
 use proto::id::StreamName;
 use tokio::{sync::watch, time::timeout};
 

@@ -14,9 +14,9 @@ mod worker;
 
 use std::{collections::BTreeMap, sync::Arc};
 
+use cluster_log::LogClient;
 use live_core::failover::Input;
 use live_origin::{StreamRegistry, registry::PublisherSource};
-use platform_log::LogClient;
 use proto::id::IngressId;
 use rooms_control::IngressRequest;
 use sfu_shard::ShardHandle;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use platform_log::{Subscription, Update};
+use cluster_log::{Subscription, Update};
 use proto::{
     id::{IngressId, StreamName},
     ingress::{EventKind, Ingress, IngressEvent, IngressParticipant, Input, StreamKey},

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use cluster_log::LogClient;
 use live_core::{
     media::{Frame, Time, Unit, VideoCodec, VideoConfig},
     url_signing::{self, AccessRequest, Protocol},
@@ -12,7 +13,6 @@ use live_origin::{
     registry::{self, Publisher},
 };
 use platform_auth::stream_keys;
-use platform_log::LogClient;
 use proto::{
     id::ParticipantSid,
     ingress::{

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use axum::{Json, extract::State};
-use live_core::{failover::Input, srt::SrtHealth};
-use live_origin::registry::PublisherHealth;
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Unread},
 };
+use live_core::{failover::Input, srt::SrtHealth};
+use live_origin::registry::PublisherHealth;
 use proto::{
     egress::{Egress, PushState},
     error::{ErrorCode, NodeError},

@@ -10,13 +10,13 @@ mod viewers;
 use std::sync::Arc;
 
 use axum::extract::FromRef;
+use cluster_http::{ApiState, rest::Endpoints};
+use cluster_log::LogClient;
+use cluster_mesh::{LinkError, NodeStream};
 use futures_util::future::join_all;
 use live_core::failover::Source;
 use live_edge::{EDGES_ANSWER_WITHIN, EdgeServer, wire::InquiryAnswer};
 use live_origin::registry::{PublisherHealth, ViewerInquiry};
-use mesh::{LinkError, NodeStream};
-use platform_http::{ApiState, rest::Endpoints};
-use platform_log::LogClient;
 use proto::id::{NodeId, StreamName};
 use serde::{Deserialize, Serialize};
 use state_streams::forwarding::TargetStatus;

@@ -1,12 +1,12 @@
 //! `GET /v1/streams/{stream}/viewers`, and a viewer as the API and webhooks show it.
 
 use axum::{Json, extract::State};
-use live_origin::registry::{ListedViewer, ViewerId, ViewerInquiry};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Unread},
     rest::pairs,
 };
+use live_origin::registry::{ListedViewer, ViewerId, ViewerInquiry};
 use proto::id::{NodeId, StreamName};
 use schemars::JsonSchema;
 use serde::Serialize;

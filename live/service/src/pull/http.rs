@@ -4,7 +4,7 @@ use axum::{
     extract::{FromRef, State},
     http::StatusCode,
 };
-use platform_http::{
+use cluster_http::{
     Authenticator, Caller, Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, PathParameters, Right, Unread},
 };

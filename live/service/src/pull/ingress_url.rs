@@ -2,12 +2,12 @@
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
-use live_origin::registry::Publisher;
-use platform_auth::{Keys, stream_keys};
-use platform_log::{
+use cluster_log::{
     LogClient,
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
+use live_origin::registry::Publisher;
+use platform_auth::{Keys, stream_keys};
 use proto::{
     egress::Target,
     ingress::{IngressAction, IngressCommand, IngressFault},

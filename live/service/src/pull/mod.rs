@@ -22,13 +22,13 @@ mod worker;
 
 use std::{collections::BTreeMap, fmt, io, path::Path, sync::Arc};
 
-use live_core::mp4::Mp4Demuxers;
-use live_origin::StreamRegistry;
-use platform_http::{Error, Provenance};
-use platform_log::{
+use cluster_http::{Error, Provenance};
+use cluster_log::{
     LogClient,
     jobs::{JobQueue, Runner},
 };
+use live_core::mp4::Mp4Demuxers;
+use live_origin::StreamRegistry;
 use proto::id::{NodeId, StreamName};
 use rooms_signal::streams::Pull;
 use state_machine::jobs::{self, Job, JobPolicy};

@@ -2,13 +2,13 @@
 
 use std::{collections::BTreeMap, fs, net::SocketAddr, path::Path};
 
+use cluster_http::Provenance;
+use cluster_log::{LogClient, jobs::Worker as _};
 use live_core::{
     mp4::Mp4Demuxers,
     url_signing::{AccessRules, StreamAccess},
 };
 use live_origin::{Hls, StreamRegistry, hls, http, registry, rtmp};
-use platform_http::Provenance;
-use platform_log::{LogClient, jobs::Worker as _};
 use proto::time::LogTime;
 use rooms_signal::streams::PullState;
 use tokio::net::TcpListener;

@@ -6,8 +6,8 @@
 
 use std::{sync::Arc, time::Duration};
 
-use platform_http::{Error, Provenance};
-use platform_log::{
+use cluster_http::{Error, Provenance};
+use cluster_log::{
     LogClient,
     jobs::{Attempt, AttemptEnd, JobQueue, Runner, Worker},
 };

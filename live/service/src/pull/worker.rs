@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeSet, future::pending, time::Duration};
 
+use cluster_log::jobs::{Attempt, AttemptEnd, Worker};
 use live_core::{failover::Input, mp4::Mp4Demuxers};
 use live_origin::{
     Dialer, StreamRegistry,
@@ -10,7 +11,6 @@ use live_origin::{
 };
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
-use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::id::StreamName;
 use rooms_signal::streams::{Pull, PullState};
 use serde::{Deserialize, Serialize};

@@ -5,12 +5,12 @@
 
 use std::{sync::Arc, time::Duration};
 
-use futures_util::future::join_all;
-use live_origin::StreamRegistry;
-use platform_log::{
+use cluster_log::{
     LogClient,
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
+use futures_util::future::join_all;
+use live_origin::StreamRegistry;
 use proto::id::StreamName;
 use state_machine::jobs::{self, Job, JobId, JobKind, JobPolicy, Jobs};
 use tokio::time::sleep;

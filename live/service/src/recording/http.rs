@@ -8,16 +8,16 @@ use axum::{
     http::{StatusCode, request::Parts},
     response::Response,
 };
-use live_core::record::is_name;
-use live_origin::{
-    Error as FileError,
-    record::{FileJson, ListQuery, PageJson, Recordings},
-};
-use platform_http::{
+use cluster_http::{
     Authenticator, Caller, Error,
     endpoint::{
         ApiRequest, Content, Created, Endpoint, Endpoints, OperationSpec, PathParameters, Unread,
     },
+};
+use live_core::record::is_name;
+use live_origin::{
+    Error as FileError,
+    record::{FileJson, ListQuery, PageJson, Recordings},
 };
 use proto::{
     error::{ErrorCode, NodeError},

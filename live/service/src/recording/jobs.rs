@@ -12,16 +12,16 @@ use std::{
     time::Duration,
 };
 
+use cluster_http::Error;
+use cluster_log::{
+    Demand, LogClient,
+    jobs::{Attempt, AttemptEnd, JobQueue, Runner, Worker},
+};
 use futures_util::future::join_all;
 use live_origin::{
     StreamRegistry,
     record::{Recording, Recordings},
     registry::FaultStage,
-};
-use platform_http::Error;
-use platform_log::{
-    Demand, LogClient,
-    jobs::{Attempt, AttemptEnd, JobQueue, Runner, Worker},
 };
 use proto::{
     application::Limit,

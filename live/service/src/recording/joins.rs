@@ -3,12 +3,12 @@
 
 use std::{io, sync::Arc, time::Duration};
 
-use live_origin::record::{FilePlace, Recordings};
-use platform_http::Error;
-use platform_log::{
+use cluster_http::Error;
+use cluster_log::{
     Demand, LogClient,
     jobs::{Attempt, AttemptEnd, JobQueue, Worker},
 };
+use live_origin::record::{FilePlace, Recordings};
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,

@@ -3,8 +3,8 @@
 use std::io;
 
 use live_core::record::SegmentPlaylist;
+use platform_files::Bucket;
 use proto::{egress::export::SegmentExport, id::EgressId};
-use storage_io::Bucket;
 
 const MEDIA_TYPE: &str = "application/vnd.apple.mpegurl";
 /// The longest playlist that is read back.

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
+use cluster_log::LogClient;
 use live_origin::record::Event;
-use platform_log::LogClient;
 use proto::{
     egress::{EgressCommand, File, command::EgressAction},
     recorded_file::{RecordedFile, RecordingSource},

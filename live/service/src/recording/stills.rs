@@ -13,13 +13,13 @@ use axum::{
     routing::get,
 };
 use bytes::Bytes;
+use cluster_http::endpoint::{Anonymous, Endpoint, Endpoints};
 use live_origin::{
     Error, Hls, StreamRegistry,
     http::viewer_route,
     registry::{StreamError, Tenure},
 };
 use parking_lot::Mutex;
-use platform_http::endpoint::{Anonymous, Endpoint, Endpoints};
 use proto::{error::ErrorCode, id::StreamName};
 use tokio::{
     sync::{Semaphore, watch},

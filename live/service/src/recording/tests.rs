@@ -2,12 +2,12 @@
 
 use std::{fs, sync::Arc};
 
+use cluster_log::LogClient;
 use live_core::name_rules::AutomaticOutputs;
 use live_origin::{
     StreamRegistry,
     record::{Config, Event, Recordings},
 };
-use platform_log::LogClient;
 use proto::recorded_file::RecordedFile;
 use tempfile::TempDir;
 use tokio::sync::{mpsc, watch};

@@ -6,12 +6,12 @@
 
 use std::{sync::Arc, time::Duration};
 
-use live_origin::StreamRegistry;
-use platform_http::{Error, Provenance};
-use platform_log::{
+use cluster_http::{Error, Provenance};
+use cluster_log::{
     Demand, LogClient,
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
+use live_origin::StreamRegistry;
 use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,

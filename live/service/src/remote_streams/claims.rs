@@ -2,12 +2,12 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
+use cluster_mesh::{Channel, LinkError, Mesh, NodeStream};
 use futures_util::{StreamExt as _, future::BoxFuture, stream};
 use live_origin::{
     StreamRegistry,
     registry::{Claim, RemotePublishers},
 };
-use mesh::{Channel, LinkError, Mesh, NodeStream};
 use proto::id::{NodeId, StreamName};
 use tokio::{
     sync::watch,

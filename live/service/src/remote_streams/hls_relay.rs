@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use cluster_mesh::{Channel, LinkError, Mesh, NodeStream};
 use futures_util::future::BoxFuture;
 use live_origin::{
     Hls,
     hls::{RelayedFile, RemoteOrigins},
 };
-use mesh::{Channel, LinkError, Mesh, NodeStream};
 use proto::id::NodeId;
 use tokio::{sync::Semaphore, time::timeout};
 

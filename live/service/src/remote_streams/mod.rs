@@ -15,12 +15,12 @@ mod tests;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use bytes::Bytes;
+use cluster_mesh::{Channel, LinkError, Mesh, NodeStream, Peers};
 use live_core::gop_cache::NewUnits;
 use live_origin::{
     Hls, StreamRegistry,
     registry::{Eviction, RemotePull, StreamError},
 };
-use mesh::{Channel, LinkError, Mesh, NodeStream, Peers};
 use proto::id::{NodeId, StreamName};
 use serde::{Deserialize, Serialize};
 use tokio::{

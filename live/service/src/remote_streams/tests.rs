@@ -3,12 +3,12 @@
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
+use cluster_mesh::{MemoryNetwork, Mesh};
 use live_core::media::{AudioCodec, AudioConfig, Frame, Time, Unit};
 use live_origin::{
     Hls, StreamRegistry, hls,
     registry::{self, Eviction, FrameReader, Publisher, StreamError},
 };
-use mesh::{MemoryNetwork, Mesh};
 use proto::{
     id::{NodeId, StreamName},
     media::MediaKind,

@@ -29,10 +29,10 @@ mod view;
 use std::{path::PathBuf, sync::Arc};
 
 use axum::http::request;
+use cluster_http::{ApiState, Caller, Error};
+use cluster_mesh::Mesh;
 use futures_util::future::BoxFuture;
 use live_origin::{StreamRegistry, supervisor::TranscoderPool};
-use mesh::Mesh;
-use platform_http::{ApiState, Caller, Error};
 use rooms_control::{IngressRequest, TapRequest};
 use rooms_signal::node_api::{Join, SessionEvent};
 use serde::{Deserialize, Serialize};

@@ -5,13 +5,13 @@
 
 use std::{sync::Arc, time::Duration};
 
+use cluster_mesh::{Channel, LinkError, NodeStream};
 use futures_util::future::BoxFuture;
 use live_core::media::Unit;
 use live_origin::{
     StreamRegistry,
     registry::{CallStreams, StreamError},
 };
-use mesh::{Channel, LinkError, NodeStream};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::{
     sync::{OwnedSemaphorePermit, mpsc},

@@ -8,13 +8,13 @@ use axum::{
     http::{HeaderMap, header, request::Parts, uri::Authority},
     response::NoContent,
 };
-use live_origin::registry::CALL_APP;
-use platform_auth::{AuthError, KeySnapshot};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{Anonymous, ApiRequest, Created, Endpoint, Endpoints, PathParameters, Right},
     overloaded,
 };
+use live_origin::registry::CALL_APP;
+use platform_auth::{AuthError, KeySnapshot};
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::RoomName,

@@ -1,8 +1,8 @@
 //! The fresh tokens of a session, made by the rules of a signalling session's.
 
+use cluster_http::{ApiState, Caller};
+use cluster_log::EndingWatch;
 use platform_auth::{Description, KeySnapshot, Token};
-use platform_http::{ApiState, Caller};
-use platform_log::EndingWatch;
 use proto::{grant::Permission, id::RoomName, room::Participant};
 use rooms_signal::livekit::signal::{REFRESH_EVERY, REFRESHED_FOR};
 use tokio::time::Instant;

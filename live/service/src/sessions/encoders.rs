@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
+use cluster_mesh::{Channel, LinkError, Mesh, NodeStream};
 use live_origin::{StreamRegistry, registry::PublisherSource};
-use mesh::{Channel, LinkError, Mesh, NodeStream};
 use proto::id::StreamName;
 use serde::{Deserialize, Serialize};
 use state_streams::stream_sessions::{ClientName, Source};

@@ -12,14 +12,14 @@ mod tests;
 
 use std::time::Duration;
 
+use cluster_log::{LogClient, Subscription, Update};
+use cluster_mesh::Mesh;
 use futures_util::future::join_all;
 use live_core::{failover, gop_cache::SILENT_FOR_MAX};
 use live_origin::{
     StreamRegistry,
     registry::{Eviction, PublisherChange, PublisherEvent, PublisherEvents, PublisherStatus},
 };
-use mesh::Mesh;
-use platform_log::{LogClient, Subscription, Update};
 use proto::id::StreamName;
 use state_streams::stream_sessions::{
     Change, ChangeKind, EndReason, Feed, REPORT_EVERY, ReportId, StreamSessionCommand,

@@ -1,6 +1,6 @@
 //! Tests of the reports of publishers, with a log in memory.
 
-use mesh::{MemoryNetwork, Mesh};
+use cluster_mesh::{MemoryNetwork, Mesh};
 use proto::id::NodeId;
 use state_streams::stream_sessions::{Session, SessionState, session};
 

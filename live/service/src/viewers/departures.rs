@@ -4,9 +4,9 @@
 
 use std::time::Duration;
 
+use cluster_log::LogClient;
 use live_origin::{StreamRegistry, registry::Departure};
 use platform_auth::Reloadable;
-use platform_log::LogClient;
 use rooms_webhooks::Webhooks;
 use serde::Serialize;
 use serde_json::json;

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use cluster_log::LogClient;
 use live_origin::{
     StreamRegistry,
     registry::{AudienceSample, ViewerCounts},
 };
-use platform_log::LogClient;
 use proto::{id::StreamName, time::LogTime};
 use state_streams::{
     stream_sessions::ReportId,

@@ -12,12 +12,12 @@ mod history;
 use std::{cmp::Reverse, collections::BTreeMap, time::Duration};
 
 use bytes::Bytes;
+use cluster_log::LogClient;
+use cluster_mesh::{Channel, Mesh, Peers};
 use live_origin::{
     StreamRegistry,
     registry::{AudienceSample, ViewerCounts},
 };
-use mesh::{Channel, Mesh, Peers};
-use platform_log::LogClient;
 use proto::id::{NodeId, StreamName};
 use state_machine::usage_table::Meter;
 use tokio::time::{Instant, MissedTickBehavior, interval};
@@ -170,6 +170,6 @@ mod tests {
 
         let share = share_of(&samples);
         assert_eq!(share[0].0, sample(6_999).stream);
-        assert!(postcard::to_vec(&share).unwrap().len() <= mesh::MESSAGE_BYTES_MAX);
+        assert!(postcard::to_vec(&share).unwrap().len() <= cluster_mesh::MESSAGE_BYTES_MAX);
     }
 }

@@ -16,18 +16,18 @@ use axum::{
     routing::any,
 };
 use bytes::Bytes;
+use cluster_http::{
+    Reach,
+    endpoint::{Anonymous, Content, Endpoint},
+    handoff,
+    rest::ACTIONS_PATH,
+};
 use media_api::{Endpoints, MediaContext, Scope, id};
 use media_live::LiveTasks;
 use media_pages::Pages;
 use media_sources::Sources;
 use media_tasks::{CallbackEvent, Tasks};
 use platform_auth::KeyGrant;
-use platform_http::{
-    Reach,
-    endpoint::{Anonymous, Content, Endpoint},
-    handoff,
-    rest::ACTIONS_PATH,
-};
 use serde_json::{Map, Value, json};
 
 use crate::{
@@ -123,7 +123,7 @@ impl Compat {
             verify(&secret)?;
         }
         keys.note_use(authorization.key, now_s);
-        platform_http::rest::admit_key(&self.context.api, authorization.key)?;
+        cluster_http::rest::admit_key(&self.context.api, authorization.key)?;
         let name =
             header(&headers, "x-tc-action").ok_or_else(|| Failure::missing("X-TC-Action"))?;
         let scope = &sub_application::scope(&self.context, authorization.key, &body)?;
@@ -259,5 +259,5 @@ fn host_name(headers: &HeaderMap) -> String {
 fn origin(headers: &HeaderMap) -> String {
     let scheme = if handoff::is_tls(headers) { "https" } else { "http" };
     let host = header(headers, "host").unwrap_or_default();
-    format!("{scheme}://{host}{}", platform_http::path_prefix::current())
+    format!("{scheme}://{host}{}", cluster_http::path_prefix::current())
 }

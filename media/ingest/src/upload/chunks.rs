@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
+use cluster_mesh::Channel;
 use media_api::{Error, Exemption, Permit, Scope, id, invalid};
 use media_library::{AssetEdit, Change};
 use media_model::asset::{Asset, AssetSource, AssetState, FileRole};
-use mesh::Channel;
+use platform_files::tus::{self, Chunk, Creation, Metadata, Progress, Writer};
 use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, Serialize};
 use state_machine::{
     blobs as rows,
     blobs::{BlobCommand, Blobs, Upload},
 };
-use storage_io::tus::{self, Chunk, Creation, Metadata, Progress, Writer};
 use storage_peers::{Exchange, Pieces};
 
 use super::metadata::{asset_of, check_only_file};

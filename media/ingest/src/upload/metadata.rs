@@ -5,8 +5,8 @@ use media_model::{
     asset::NewAsset,
     json::{is_same_name, read},
 };
+use platform_files::tus::Metadata;
 use serde_json::{Map, Value};
-use storage_io::tus::Metadata;
 
 /// What tus clients send by themselves. A media type is never taken from the client.
 const OF_CLIENTS: [&str; 4] = ["filename", "filetype", "type", "relativePath"];

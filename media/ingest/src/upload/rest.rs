@@ -5,11 +5,11 @@ use axum::{
     http::{Method, StatusCode, header, request::Parts},
     response::{IntoResponse as _, Response},
 };
+use cluster_http::{endpoint::Anonymous, rest::query_of};
 use media_api::{ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, Right, Unread, Upload};
 use media_model::asset::Asset;
-use platform_http::{endpoint::Anonymous, rest::query_of};
+use platform_files::tus::{self, Chunk, Creation, Progress};
 use proto::error::ErrorCode;
-use storage_io::tus::{self, Chunk, Creation, Progress};
 use storage_peers::{
     Pieces,
     upload::{authenticate, detached},
@@ -29,7 +29,7 @@ use crate::{
 pub(super) const ALL: &str = "/v1/assets/uploads";
 const ONE: &str = "/v1/assets/uploads/{id}";
 
-const TOKEN_OR_SIGNATURE: platform_http::endpoint::Right<Anonymous> = Anonymous::proof_in_handler(
+const TOKEN_OR_SIGNATURE: cluster_http::endpoint::Right<Anonymous> = Anonymous::proof_in_handler(
     "library: write or nodeAdmin, or the signature of the upload's URL",
 )
 .with_query(LibraryCaller::QUERY);

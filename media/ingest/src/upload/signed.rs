@@ -5,6 +5,7 @@ use axum::{
     extract::{FromRequestParts, State},
     http::request::Parts,
 };
+use cluster_http::rest::{admit_link, query_of};
 use media_api::{
     ApiRequest, Created, Endpoint, Endpoints, Error, LibraryCaller, LibraryRequestExt as _,
     PathParameters, invalid,
@@ -16,7 +17,6 @@ use media_model::{
     unit::{Seconds, Timestamp},
 };
 use platform_auth::KeyGrant;
-use platform_http::rest::{admit_link, query_of};
 use proto::{
     error::{ErrorCode, NodeError},
     link_keys::LinkMaker,
@@ -111,7 +111,7 @@ async fn sign(
 
     let path = signed_path(&grant.asset, &api.sign(&grant, &request.caller));
     let url = match api.context.access.get().public_url.as_str() {
-        "" => format!("{}{path}", platform_http::path_prefix::current()),
+        "" => format!("{}{path}", cluster_http::path_prefix::current()),
         public_url => format!("{public_url}{path}"),
     };
     Ok(Created(Json(SignedUpload { url, expires_at: grant.expires_at(), asset: grant.asset })))

@@ -2,8 +2,8 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
+use cluster_log::{Subscription, Update};
 use media_api::Error;
-use platform_log::{Subscription, Update};
 use state_library::library::{self, Library, Stage};
 use state_machine::{
     Domain, blobs as rows,
@@ -60,7 +60,7 @@ async fn sweep(service: &Service) -> Result<Option<Duration>, Error> {
         return Ok(None);
     }
     // Listed before the rows are read, since a row comes before its bytes.
-    let files = storage_store::stems_in(service.uploads.folder().into()).await;
+    let files = cluster_store::stems_in(service.uploads.folder().into()).await;
     let mut leftovers: BTreeSet<String> = files.map_err(from_tus)?.into_iter().collect();
     leftovers.extend(service.active_uploads.lock().keys().cloned());
     log.linearizable().await?;

@@ -5,10 +5,10 @@ use std::{
     time::Duration,
 };
 
+use cluster_store::{Collection, VolumeSettings};
 use media_model::FieldError;
+use platform_files::{Bucket, S3};
 use serde::{Deserialize, Serialize};
-use storage_io::{Bucket, S3};
-use storage_store::{Collection, VolumeSettings};
 
 /// Most copies of a blob.
 const COPIES_MAX: usize = 5;
@@ -60,7 +60,7 @@ impl Config {
     /// The bucket's settings are invalid.
     pub fn volume(
         &self,
-        storage: &storage_store::Config,
+        storage: &cluster_store::Config,
         data: &Path,
     ) -> Result<VolumeSettings, FieldError> {
         let usual_folder = data.join(Collection::Library.name());

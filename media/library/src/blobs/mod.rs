@@ -10,11 +10,11 @@ use std::{
 };
 
 use bytes::Bytes;
+pub use cluster_store::{Blob, Reservation};
+use cluster_store::{BlobStore, Collection, Redundancy, Store};
 use media_model::Fault;
 use proto::{error::NodeError, id::NodeId};
 use storage_peers::Pieces;
-pub use storage_store::{Blob, Reservation};
-use storage_store::{BlobStore, Collection, Redundancy, Store};
 
 pub use self::config::Config;
 

@@ -1,6 +1,7 @@
 //! `/v1/assets`: search, reading, editing and deleting; and the usage by API key.
 
 use axum::{Json, extract::State, http::HeaderMap};
+use cluster_http::rest::query_of;
 use media_api::{
     ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, Reply,
     invalid,
@@ -9,7 +10,6 @@ use media_model::{
     asset::{Asset, FileRole},
     unit::Seconds,
 };
-use platform_http::rest::query_of;
 use proto::error::ErrorCode;
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -1,9 +1,9 @@
 //! Entity tags, and the fields that a patch removes.
 
 use axum::http::{HeaderMap, header};
+use cluster_http::endpoint::{Reply, ResponseBody};
 use media_api::{Error, invalid};
 use media_model::json::{self, is_same_name};
-use platform_http::endpoint::{Reply, ResponseBody};
 use proto::error::ErrorCode;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};

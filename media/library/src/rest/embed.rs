@@ -8,8 +8,8 @@ use axum::{
     http::{HeaderMap, Uri, header, request::Parts},
     response::{IntoResponse as _, Response},
 };
+use cluster_http::{endpoint::Anonymous, rest::query_of};
 use media_api::{ApiRequest, Endpoint, Endpoints, Error, Unread};
-use platform_http::{endpoint::Anonymous, rest::query_of};
 use schemars::JsonSchema;
 use serde::Serialize;
 use url::{Url, form_urlencoded};
@@ -77,7 +77,7 @@ fn origin(library: &Library, uri: &Uri, headers: &HeaderMap) -> String {
     let scheme =
         forwarded.or_else(|| uri.scheme_str()).filter(|it| *it == "https").unwrap_or("http");
     match library.context.access.get().public_url.as_str() {
-        "" => format!("{scheme}://{}{}", host(headers, uri), platform_http::path_prefix::current()),
+        "" => format!("{scheme}://{}{}", host(headers, uri), cluster_http::path_prefix::current()),
         public => public.to_owned(),
     }
 }

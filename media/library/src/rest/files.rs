@@ -13,10 +13,10 @@ use media_api::{
     Upload, id,
 };
 use media_model::asset::{AssetFile, FileRole};
+use platform_formats::MediaType;
 use proto::error::{ErrorCode, NodeError};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use storage_formats::MediaType;
 
 use super::{StagedFile, assets::change};
 use crate::{AssetEdit, AssetRecord, Change, Library, Marks, StoredFile, check_version, versions};
@@ -190,7 +190,7 @@ fn clean_image(upload: &[u8]) -> Result<(&'static str, Vec<u8>), Error> {
     use MediaType::{Avif, Gif, Jpeg, Png, Webp};
     let (mut upload, mut clean) = (Cursor::new(upload), Vec::new());
     let found =
-        storage_formats::inspect(&mut upload).map_err(|error| Error::field("cover", error))?;
+        platform_formats::inspect(&mut upload).map_err(|error| Error::field("cover", error))?;
     if !matches!(found.media_type, Jpeg | Png | Webp | Gif | Avif) {
         return Err(Error::field("cover", "the body must be a JPEG, PNG, WebP, GIF or AVIF image"));
     }

@@ -8,6 +8,7 @@ use axum::{
     extract::State,
     http::{HeaderMap, Uri, header},
 };
+use cluster_http::rest::query_of;
 use media_api::{
     ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, Unread,
     Upload,
@@ -22,7 +23,6 @@ use media_subtitles::{
     ConvertedTrack, CueList, EncodingHints, SubtitleError, to_chapters, to_subtitles,
     write_chapters,
 };
-use platform_http::rest::query_of;
 use proto::error::{ErrorCode, NodeError};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};

@@ -1,8 +1,8 @@
 //! `/v1/library/transcripts`: search in what is said.
 
 use axum::{Json, extract::State};
+use cluster_http::rest::query_of;
 use media_api::{ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, Right, invalid};
-use platform_http::rest::query_of;
 use proto::error::ErrorCode;
 
 use crate::{

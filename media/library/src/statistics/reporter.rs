@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use cluster_log::LogClient;
 use parking_lot::{Mutex, MutexGuard};
-use platform_log::LogClient;
 use proto::error::{ErrorCode, NodeError};
 use state_library::{
     library as rows,

@@ -11,10 +11,10 @@ mod history;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use bytes::Bytes;
+use cluster_mesh::Channel;
 use live_origin::record::{Excerpt, Interruption};
 use media_api::MediaContext;
 use media_model::audience::AudienceTimeline;
-use mesh::Channel;
 use parking_lot::Mutex;
 use proto::{
     egress::Egress,

@@ -20,6 +20,7 @@ use axum::{
     routing::get,
 };
 use bytes::Bytes;
+use cluster_http::endpoint::{Anonymous, Endpoint};
 use futures_util::future::BoxFuture;
 use live_core::{
     hls::Query,
@@ -29,7 +30,6 @@ use live_core::{
 };
 use live_origin::{Error, Hls, hls::Captions, http::viewer_route};
 use parking_lot::{Mutex, MutexGuard};
-use platform_http::endpoint::{Anonymous, Endpoint};
 use state_machine::jobs::{Job, JobId, JobKind as _};
 use tokio::time::Instant;
 

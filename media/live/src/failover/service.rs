@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use cluster_http::Provenance;
+use cluster_log::jobs::Runner;
 use live_core::{
     failover::{Input, Link, Source},
     url_signing::is_name,
@@ -10,8 +12,6 @@ use live_origin::{Hls, StreamRegistry};
 use media_api::{Endpoints, Error, MediaContext, Scope, invalid};
 use media_library::Library;
 use media_sandbox::Sandbox;
-use platform_http::Provenance;
-use platform_log::jobs::Runner;
 use state_machine::jobs::{self, Job, JobId, JobPolicy, Jobs};
 use tokio_util::task::AbortOnDropHandle;
 

@@ -2,13 +2,13 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use live_core::failover::{Format, Input, Source};
-use live_origin::StreamRegistry;
-use parking_lot::Mutex;
-use platform_log::{
+use cluster_log::{
     LogClient, Update,
     jobs::{Attempt, AttemptEnd, Worker},
 };
+use live_core::failover::{Format, Input, Source};
+use live_origin::StreamRegistry;
+use parking_lot::Mutex;
 use proto::id::StreamName;
 use state_machine::jobs::{Job, JobId, JobKind as _, JobStatus, Jobs};
 use tokio::{

@@ -6,6 +6,7 @@ use axum::{
     Json,
     extract::{FromRef, State},
 };
+use cluster_log::jobs::{Attempt, AttemptEnd, Worker};
 use live_origin::record::{ClipPiece, DiskReserve, Excerpt};
 use live_service::LiveService;
 use media_api::{
@@ -19,7 +20,6 @@ use media_model::{
     audience::AUDIENCE_FILE,
     unit::{Seconds, Timestamp},
 };
-use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,

@@ -2,6 +2,10 @@
 
 use std::{future::pending, mem, time::Duration};
 
+use cluster_log::{
+    LogClient,
+    jobs::{Attempt, AttemptEnd, Worker},
+};
 use live_core::{
     failover::Input,
     media::{Frame, Time, Unit},
@@ -11,10 +15,6 @@ use live_origin::{
     registry::{Eviction, Publisher, PublisherSource, StreamError},
 };
 use media_library::Library;
-use platform_log::{
-    LogClient,
-    jobs::{Attempt, AttemptEnd, Worker},
-};
 use proto::{id::StreamName, time::LogTime};
 use state_machine::jobs::{Job, JobId};
 use state_streams::stream_sessions;

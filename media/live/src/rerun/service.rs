@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use cluster_http::Provenance;
+use cluster_log::jobs::Runner;
 use live_core::url_signing::is_name;
 use live_origin::{Hls, StreamRegistry};
 use media_api::{Endpoints, Error, MediaContext};
 use media_library::Library;
-use platform_http::Provenance;
-use platform_log::jobs::Runner;
 use proto::error::{ErrorCode, NodeError};
 use state_machine::jobs::{self, Job, JobId, JobKind as _, JobPolicy, Jobs};
 use tokio_util::task::AbortOnDropHandle;

@@ -2,13 +2,13 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
+use cluster_log::jobs::{Attempt, AttemptEnd, Worker};
 use futures_util::future::join_all;
 use live_core::media::Unit;
 use live_origin::Dialer;
 use live_service::pull::PullProgress;
 use media_inspect::Detector;
 use media_model::{Fault, FaultKind, inspection::Inspect, unit::Timestamp};
-use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use state_machine::jobs::{self, Job, JobId, Jobs};
 use tokio::{sync::Semaphore, time::Instant};
 use tokio_util::sync::CancellationToken;

@@ -2,9 +2,9 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
+use cluster_log::jobs::Attempt;
 use conditions::Condition;
 use media_model::{Fault, inspection::Finding, review::Verdict, unit::Seconds};
-use platform_log::jobs::Attempt;
 use tokio::{
     sync::{mpsc, oneshot},
     time::{Instant, sleep_until},

@@ -11,6 +11,7 @@ mod rest;
 use std::{cmp::Reverse, io, sync::Arc, time::Duration};
 
 use axum::Router;
+use cluster_log::jobs::Runner;
 use live_service::LiveService;
 use media_api::{Demand, Endpoints, Error, Exemption, MediaContext, Permit, Scope, id};
 use media_library::Library;
@@ -19,7 +20,6 @@ use media_sandbox::Sandbox;
 use media_sources::Sources;
 use media_speech::Speech;
 use media_tasks::Tasks;
-use platform_log::jobs::Runner;
 use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,

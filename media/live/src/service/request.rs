@@ -1,5 +1,6 @@
 //! Checks a request for a task, and resolves its templates.
 
+use cluster_http::Reach;
 use live_core::url_signing::is_name;
 use live_service::pull::PullUrl;
 use media_api::{Error, Scope, invalid};
@@ -13,7 +14,6 @@ use media_model::{
     task::{FileNames, TemplateKind},
     unit::{Position, Seconds},
 };
-use platform_http::Reach;
 use proto::error::{ErrorCode, NodeError};
 use serde_json::{Map, Value};
 

@@ -5,12 +5,12 @@ use axum::{
     extract::{FromRef, State},
     http::StatusCode,
 };
+use cluster_http::endpoint;
 use media_api::{
     ApiRequest, Created, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson,
     LibraryRequestExt as _, MediaContext, PathParameters, Reply, Right, Scope, schemas,
 };
 use media_model::{inspection::Inspect, live::Record};
-use platform_http::endpoint;
 use proto::error::{ErrorCode, NodeError};
 
 use crate::{

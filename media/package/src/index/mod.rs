@@ -11,7 +11,7 @@ mod track;
 use std::ops::Range;
 
 use bytes::Bytes;
-use storage_formats::mp4::BoxHeader;
+use platform_formats::mp4::BoxHeader;
 
 use self::movie::Movie;
 pub use self::track::{Media, Track};

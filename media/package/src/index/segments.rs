@@ -1,6 +1,6 @@
 //! The samples of a stream's segments, one segment at a time and on the stream's own clock.
 
-use storage_formats::mp4::boxes;
+use platform_formats::mp4::boxes;
 
 use super::{Track, fragment, movie::Movie};
 use crate::PackageError;

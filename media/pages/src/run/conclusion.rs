@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use cluster_log::jobs::Attempt;
 use media_api::id;
 use media_library::Change;
 use media_model::{
@@ -11,7 +12,6 @@ use media_model::{
     step::StepKind,
     task::{FileNames, NewStep, NewTask, TaskState},
 };
-use platform_log::jobs::Attempt;
 use proto::error::{ErrorCode, NodeError, Retry};
 use serde_json::{Value, json};
 use tokio::time::sleep;

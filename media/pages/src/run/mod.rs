@@ -12,8 +12,8 @@ mod session;
 
 use std::{convert::Infallible, time::Duration};
 
+use cluster_log::jobs::{Attempt, AttemptEnd, Worker};
 use media_model::{Fault, FaultKind};
-use platform_log::jobs::{Attempt, AttemptEnd, Worker};
 use state_machine::{
     endings::Provenance,
     jobs::{Job, JobStatus},

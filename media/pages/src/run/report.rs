@@ -1,8 +1,8 @@
 //! Checkpoints of a recording, and the events of its states.
 
+use cluster_log::jobs::Attempt;
 use media_model::task::NotifyWhen;
 use media_tasks::CallbackEvent;
-use platform_log::jobs::Attempt;
 use proto::error::NodeError;
 use tokio::sync::{mpsc, oneshot};
 

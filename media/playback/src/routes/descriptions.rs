@@ -1,9 +1,9 @@
 //! The routes of players, as the OpenAPI document describes them. They are served without the typed
 //! endpoint, which would cost each segment an allocation.
 
+use cluster_http::endpoint::{Anonymous, Content, Right};
 use media_api::{Endpoint, Endpoints};
 use media_model::asset::PlaybackUrls;
-use platform_http::endpoint::{Anonymous, Content, Right};
 use proto::error::ErrorCode;
 use serde_json::{Map, Value};
 

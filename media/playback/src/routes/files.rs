@@ -12,8 +12,8 @@ use futures_util::TryStreamExt as _;
 use media_api::Error;
 use media_library::{AssetRecord, Offer, StoredFile};
 use media_model::asset::FileRole;
+use platform_files::RangeRequest;
 use proto::error::{ErrorCode, NodeError};
-use storage_io::RangeRequest;
 
 use super::Viewer;
 use crate::{

@@ -72,7 +72,7 @@ impl FromRequestParts<Playback> for Viewer {
             asset: path.get("asset").ok_or(Error::NotFound)?,
             query: parts.uri.query().unwrap_or_default(),
             referer: parts.headers.get(header::REFERER).and_then(|value| value.to_str().ok()),
-            address: platform_http::client_address::address(&parts.extensions),
+            address: cluster_http::client_address::address(&parts.extensions),
         };
         let now_s = playback.now_s();
         let public_url = &playback.context.access.get().public_url;

@@ -15,7 +15,7 @@ use media_package::{
     Protection, Stream,
     manifest::{self, Rendition, SegmentUrls},
 };
-use storage_io::RangeRequest;
+use platform_files::RangeRequest;
 
 use super::Viewer;
 use crate::{

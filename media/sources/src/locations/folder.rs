@@ -10,11 +10,11 @@ use std::{
     path::Path,
 };
 
+use platform_files::permissions::with_inherited_umask;
 use rustix::{
     fs::{self, AtFlags, Dir, FileType, Mode, OFlags, Stat},
     io::Errno,
 };
-use storage_io::permissions::with_inherited_umask;
 
 use super::{Entry, OBJECTS_MAX, Skipped, path::InnerPath};
 

@@ -9,7 +9,7 @@ use std::{collections::BTreeMap, io, path::Path};
 use futures_util::TryStreamExt as _;
 use media_api::Scope;
 use media_model::{Fault, FaultKind, FieldError, location::ObjectPath, unit::Timestamp};
-use storage_io::{Bucket, Listed as Entry};
+use platform_files::{Bucket, Listed as Entry};
 use tokio::sync::watch;
 
 use self::{path::InnerPath, store::Store};

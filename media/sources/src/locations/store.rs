@@ -8,7 +8,7 @@ use std::{
 };
 
 use futures_util::{StreamExt as _, stream::BoxStream};
-use storage_io::{Bucket, disk};
+use platform_files::{Bucket, disk};
 
 use super::{
     Entry, OBJECTS_MAX, Skipped,

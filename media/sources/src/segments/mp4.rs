@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use storage_formats::mp4::{Mp4Box, boxes};
+use platform_formats::mp4::{Mp4Box, boxes};
 
 /// Joins an audio rendition to a video rendition.
 #[derive(Clone, Copy, Debug)]

@@ -3,7 +3,7 @@
 
 use std::{io, path::Path};
 
-use storage_formats::mp4::BoxHeader;
+use platform_formats::mp4::BoxHeader;
 use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _};
 
 /// The boxes that are looked at: those of a day in fragments of a second.

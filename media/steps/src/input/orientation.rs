@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use media_model::{Fault, FaultKind, info::VideoStream};
-use storage_formats::Orientation;
+use platform_formats::Orientation;
 
 use super::Source;
 
@@ -15,7 +15,7 @@ pub(super) async fn read(path: PathBuf, source: &mut Source) -> Result<(), Fault
     }
 
     let mut file = tokio::fs::File::open(path).await?.into_std().await;
-    let reading = spawn::blocking(move || storage_formats::inspect(&mut file));
+    let reading = spawn::blocking(move || platform_formats::inspect(&mut file));
     let found = reading.await.map_err(|error| Fault::new(FaultKind::WorkerDied, error))?;
     // FFmpeg decodes some images whose chunks cannot be followed. Those stay as they are stored.
     let (Ok(found), Some(video)) = (found, info.video.first_mut()) else { return Ok(()) };

@@ -14,7 +14,7 @@ use media_model::{
     info::{MediaInfo, VideoStream},
 };
 use media_sandbox::{Program, Workspace};
-use storage_formats::{CodePoints, Damage, HeifCodec, HeifImage, Orientation, Region, Size};
+use platform_formats::{CodePoints, Damage, HeifCodec, HeifImage, Orientation, Region, Size};
 
 use super::{
     Source, orientation, picture::ColourTags, probe::ask, report::Symptoms, source::PIXELS_MAX,
@@ -75,7 +75,7 @@ fn write_tiles(photo: &Path, video: &Path) -> Result<Grid, Fault> {
         return Err(too_large());
     }
     let file = std::fs::read(photo)?;
-    let found = storage_formats::inspect(&mut Cursor::new(&file)).map_err(unreadable)?;
+    let found = platform_formats::inspect(&mut Cursor::new(&file)).map_err(unreadable)?;
     let image = HeifImage::read(&file, found.media_type).map_err(unreadable)?;
 
     let tiles = &image.colour.tiles;
@@ -176,13 +176,13 @@ impl Grid {
     }
 }
 
-fn unreadable(error: storage_formats::Error) -> Fault {
+fn unreadable(error: platform_formats::Error) -> Fault {
     match error {
-        storage_formats::Error::Io(error) => error.into(),
-        storage_formats::Error::Damaged(damage @ Damage::Missing("image in HEVC or AV1")) => {
+        platform_formats::Error::Io(error) => error.into(),
+        platform_formats::Error::Damaged(damage @ Damage::Missing("image in HEVC or AV1")) => {
             Fault::new(FaultKind::Unsupported, damage)
         }
-        storage_formats::Error::Damaged(damage) => Fault::new(FaultKind::Truncated, damage),
+        platform_formats::Error::Damaged(damage) => Fault::new(FaultKind::Truncated, damage),
     }
 }
 

@@ -1,7 +1,7 @@
 //! What a probe finds about the picture of the first video. Pure.
 
+use platform_formats::{CodePoints, Orientation};
 use serde_json::Value;
-use storage_formats::{CodePoints, Orientation};
 
 use super::json::{list, number, ratio, text};
 

@@ -4,7 +4,7 @@ use std::{fmt, ops::Range};
 
 use media_model::unit::Seconds;
 use media_sandbox::Program;
-use storage_formats::Orientation;
+use platform_formats::Orientation;
 
 use super::frame::Size;
 use crate::input::Source;

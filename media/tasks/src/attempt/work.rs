@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, future::pending};
 
+use cluster_log::Update;
 use media_api::id;
 use media_inspect::HlsSource;
 use media_library::{Marks, StoredFile};
@@ -19,7 +20,6 @@ use media_sandbox::Workspace;
 use media_sources::Outline;
 use media_speech::{TextWork, Words};
 use media_steps::{ExportNames, StepOutcome, StepWork};
-use platform_log::Update;
 use state_library::library::{Library, LibraryEvent};
 
 use super::{

@@ -13,9 +13,9 @@ use std::{
     sync::Arc,
 };
 
+use cluster_log::{CatchUpFollower, LogClient};
 use parking_lot::Mutex;
 use platform_auth::{KeyHistory, Keys, Reloadable};
-use platform_log::{CatchUpFollower, LogClient};
 use proto::{
     error::{ErrorCode, NodeError},
     id::ApplicationName,
@@ -269,7 +269,7 @@ impl Shared {
             return;
         }
         if let Some(before) = &current.basis {
-            platform_log::forget_limit_refusals(&before.applications, &state.applications);
+            cluster_log::forget_limit_refusals(&before.applications, &state.applications);
         }
         current.basis = Some(Basis {
             api_keys: state.api_keys.clone(),

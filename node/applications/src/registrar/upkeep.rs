@@ -2,8 +2,8 @@
 
 use std::{collections::BTreeMap, io, path::PathBuf, sync::Arc, time::Duration};
 
+use cluster_log::Freshness;
 use conditions::Condition;
-use platform_log::Freshness;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,

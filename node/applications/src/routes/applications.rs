@@ -1,7 +1,7 @@
 //! `/v1/applications`.
 
 use axum::{Json, extract::State, response::NoContent};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiCaller, ApiRequest, Created, Endpoint, Endpoints, PathParameters, Reply},
     json,

@@ -1,7 +1,7 @@
 //! The fields of a request's body. These routes hand out rights, so a field that they do not know
 //! is refused: a misspelt `grants` must not make a key with all of them.
 
-use platform_http::{Error, json};
+use cluster_http::{Error, json};
 use serde_json::{Map, Value};
 
 /// A body whose names have been checked.

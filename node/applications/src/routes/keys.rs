@@ -3,12 +3,12 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use axum::{Extension, Json, extract::State, response::NoContent};
-use platform_auth::{KeyGrant, KeyGrants};
-use platform_http::{
+use cluster_http::{
     Caller, Error, Maker, count_made,
     endpoint::{ApiCaller, ApiRequest, Created, Endpoint, Endpoints, PathParameters, Reply},
     rest::Decision,
 };
+use platform_auth::{KeyGrant, KeyGrants};
 use proto::{
     error::{ErrorCode, NodeError},
     id::ApplicationName,
@@ -428,7 +428,7 @@ fn checked_grants(
 ) -> Result<Option<Vec<String>>, Error> {
     let Some(names) = names else { return Ok(None) };
     if let Some(unknown) = KeyGrants::unknown_name(&names) {
-        let unknown = platform_http::json::quoted(unknown);
+        let unknown = cluster_http::json::quoted(unknown);
         let known = KeyGrant::ALL.map(KeyGrant::name).join(", ");
         return Err(Error::field("grants", format!("{unknown:?} is none of {known}, all")));
     }

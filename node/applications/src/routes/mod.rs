@@ -6,7 +6,7 @@ mod keys;
 mod usage;
 
 use axum::extract::FromRef;
-use platform_http::{
+use cluster_http::{
     ApiState, Caller, Error,
     endpoint::{ApiCaller, Endpoints, Right},
 };

@@ -6,7 +6,7 @@ use axum::{
     http::header::{ACCEPT, CONTENT_DISPOSITION, CONTENT_TYPE},
     response::{IntoResponse as _, Response},
 };
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiCaller, ApiRequest, Content, Endpoint, Endpoints},
     rest::pairs,

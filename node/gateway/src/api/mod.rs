@@ -8,11 +8,11 @@ use std::{
 };
 
 use axum::extract::FromRef;
+use cluster_http::{ApiState, Authenticator, Clock};
+use cluster_log::LogClient;
 use im_server::Chat;
 use live_routes::LiveApi;
 use phone_service::PhoneService;
-use platform_http::{ApiState, Authenticator, Clock};
-use platform_log::LogClient;
 use rooms_routes::RoomsApi;
 use rooms_signal::{
     node_api::{Requests, RoomsClient},

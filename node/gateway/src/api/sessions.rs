@@ -5,10 +5,10 @@ use std::collections::HashMap;
 
 use axum::extract::ws::WebSocket;
 use bytes::Bytes;
+use cluster_http::rate_limit::SocketPermit;
 use livekit_protocol as pb;
 use parking_lot::Mutex;
 use phone_service::BackEndRpcs;
-use platform_http::rate_limit::SocketPermit;
 use proto::id::{Identity, ParticipantSid, RoomName};
 use state_calls::agents::id_from;
 use tokio::sync::mpsc;

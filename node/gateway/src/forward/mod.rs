@@ -17,12 +17,12 @@ use std::{
 };
 
 use axum::http::Extensions;
-use mesh::{Channel, Mesh, NodeStream};
-use parking_lot::Mutex;
-use platform_http::{
+use cluster_http::{
     client_address,
     handoff::{Handoff, Origin},
 };
+use cluster_mesh::{Channel, Mesh, NodeStream};
+use parking_lot::Mutex;
 use proto::id::NodeId;
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore},

@@ -5,9 +5,9 @@ use axum::{
     extract::{ConnectInfo, Request, WebSocketUpgrade},
     routing::{any, get},
 };
+use cluster_log::LogClient;
+use cluster_mesh::MemoryNetwork;
 use futures_util::{FutureExt as _, SinkExt as _, StreamExt as _};
-use mesh::MemoryNetwork;
-use platform_log::LogClient;
 use state_registry::DOMAINS;
 use tokio::{net::TcpListener, sync::mpsc};
 use tokio_tungstenite::{connect_async, tungstenite::Message};
@@ -46,7 +46,7 @@ async fn forward(near: Arc<Forwarder>, request: Request) -> axum::response::Resp
 }
 
 async fn text(body: axum::body::Body) -> String {
-    String::from_utf8(platform_http::body::read(body, 1024).await.unwrap().into()).unwrap()
+    String::from_utf8(cluster_http::body::read(body, 1024).await.unwrap().into()).unwrap()
 }
 
 #[tokio::test]

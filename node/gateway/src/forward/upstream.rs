@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use axum::{body::Body, extract::Request, http::StatusCode, response::Response};
+use cluster_mesh::NodeStream;
 use hyper::{
     client::conn::http1,
     upgrade::{self, OnUpgrade},
 };
 use hyper_util::rt::TokioIo;
-use mesh::NodeStream;
 use tokio::{io, sync::OwnedSemaphorePermit};
 
 use super::{ForwardError, count};

@@ -1,6 +1,6 @@
 //! The sockets of LiveKit's protocol as the OpenAPI document lists them.
 
-use platform_http::endpoint::{Anonymous, Content, Endpoint, OperationSpec, Right};
+use cluster_http::endpoint::{Anonymous, Content, Endpoint, OperationSpec, Right};
 use serde_json::{Map, Value, json};
 
 const JOINER: Right<Anonymous> =

@@ -5,7 +5,7 @@ use axum::{
     extract::{FromRef, State},
     response::IntoResponse as _,
 };
-use platform_http::{
+use cluster_http::{
     Authenticator, Caller, Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, Reply, Unread},
 };

@@ -1,9 +1,9 @@
 //! Gives the routes of streams their way to chat.
 
+use cluster_http::Error;
 use futures_util::future::BoxFuture;
 use im_server::Announcer;
 use live_routes::LiveChats;
-use platform_http::Error;
 use proto::id::RoomName;
 use serde_json::Value;
 

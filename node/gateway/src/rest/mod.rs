@@ -10,8 +10,8 @@ mod tests;
 use std::sync::Arc;
 
 use axum::Router;
+use cluster_http::{Error, rest::Endpoints};
 use im_server::{Announcer, Chat};
-use platform_http::{Error, rest::Endpoints};
 use rooms_agents::AgentService;
 
 use self::live_chats::NodeLiveChats;

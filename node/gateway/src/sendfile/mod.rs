@@ -19,13 +19,13 @@ use std::{
 };
 
 use axum::http::{Method, StatusCode};
-use descriptors::TimedSocket;
-use platform_http::{
+use cluster_http::{
     Clock,
     client_address::ClientAddress,
     files::{FileAnswer, Files},
     rate_limit::Limits,
 };
+use descriptors::TimedSocket;
 use socket2::SockRef;
 use tokio::{
     io::{AsyncRead as _, Interest, ReadBuf},

@@ -2,7 +2,7 @@
 
 use std::mem::MaybeUninit;
 
-use platform_http::{
+use cluster_http::{
     client_address::{ClientAddress, FORWARDED_FOR},
     files::FileRequest,
 };

@@ -16,7 +16,7 @@ use axum::{
     routing::get,
 };
 use bytes::Bytes;
-use platform_http::{files::FileResponse, rate_limit::Limits};
+use cluster_http::{files::FileResponse, rate_limit::Limits};
 use proto::time::LogTime;
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},

@@ -7,8 +7,8 @@ use axum::{
     response::{Redirect, Response},
     routing::get,
 };
+use cluster_http::Error;
 use im_core::wire::pb::PROTO_FILES;
-use platform_http::Error;
 
 use super::page;
 

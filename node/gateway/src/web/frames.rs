@@ -8,8 +8,8 @@ use axum::{
     response::Response,
     routing::get,
 };
+use cluster_http::{Error, error::FieldError};
 use platform_auth::Reloadable;
-use platform_http::{Error, error::FieldError};
 use serde::{Deserialize, Serialize};
 use url::Url;
 

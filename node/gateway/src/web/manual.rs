@@ -7,7 +7,7 @@ use axum::{
     response::{Html, IntoResponse as _, Redirect, Response},
     routing::{any, get},
 };
-use platform_http::Error;
+use cluster_http::Error;
 
 use super::{
     encoding::{self, Encoding},

@@ -1,7 +1,7 @@
 //! Static web pages, the manual, the API reference, health checks, and demo tokens for `--dev`.
 //!
-//! `cargo xtask pages` builds `web/` into `node/gateway/pages`, which is embedded. Files with a hash
-//! in their name are immutable and may be cached forever; all others are revalidated by ETag.
+//! `cargo xtask pages` builds `web/` into `node/gateway/pages`, which is embedded. Files with a
+//! hash in their name are immutable and may be cached forever; all others are revalidated by ETag.
 
 mod brand;
 mod docs;
@@ -24,7 +24,7 @@ use axum::{
     response::{IntoResponse, Redirect, Response},
     routing::any,
 };
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{Anonymous, ApiRequest, Content, Endpoint, Endpoints, Unread},
 };

@@ -8,8 +8,8 @@ use axum::{
     http::{Method, request::Parts},
     response::Response,
 };
+use cluster_http::client_address::address;
 use futures_util::future::BoxFuture;
-use platform_http::client_address::address;
 
 use super::{brand::escaped, page};
 use crate::GatewayState;

@@ -6,11 +6,11 @@ use axum::{
     extract::{FromRequest as _, State},
     response::IntoResponse as _,
 };
-use platform_auth::{Token, VideoGrant};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{Anonymous, ApiRequest, Content, Endpoint, Reply, Unread},
 };
+use platform_auth::{Token, VideoGrant};
 use proto::{error::ErrorCode, id::RoomName, room::model::NAME_BYTES_MAX};
 use rooms_routes::own_url;
 use schemars::JsonSchema;

@@ -1,6 +1,6 @@
 //! What the WebRTC endpoints of live streams need of their server, which is a node or an edge.
 
-use platform_http::{Error, rate_limit::RequestLimiter};
+use cluster_http::{Error, rate_limit::RequestLimiter};
 use proto::{id::NodeId, time::LogTime};
 use rooms_signal::streams::Playback;
 

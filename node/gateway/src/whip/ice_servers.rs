@@ -8,9 +8,9 @@ use axum::{
     middleware::Next,
     response::Response,
 };
+use cluster_http::{Error, client_address};
 use live_core::name_rules::ClientApp;
 use percent_encoding::percent_decode_str;
-use platform_http::{Error, client_address};
 use proto::id::StreamName;
 use rooms_signal::streams::StreamClient;
 use tokio::time::Instant;

@@ -10,9 +10,9 @@ use axum::{
     http::{StatusCode, header},
     response::{IntoResponse, Response},
 };
+use cluster_http::{Error, client_address};
 use live_core::name_rules::ClientApp;
 use parking_lot::{Mutex, MutexGuard};
-use platform_http::{Error, client_address};
 use proto::{
     error::{ErrorCode, Retry},
     id::{NodeId, StreamName},

@@ -58,7 +58,7 @@ use axum::{
     response::{IntoResponse, Response},
     routing::{MethodRouter, patch, post},
 };
-use platform_http::{Caller, Error, body, client_address};
+use cluster_http::{Caller, Error, body, client_address};
 use proto::{
     error::ErrorCode,
     grant::ParticipantKind,

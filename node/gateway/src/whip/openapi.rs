@@ -1,6 +1,6 @@
 //! The routes of WHIP and WHEP as the OpenAPI document lists them.
 
-use platform_http::endpoint::{Anonymous, Content, Endpoint, Right};
+use cluster_http::endpoint::{Anonymous, Content, Endpoint, Right};
 use proto::error::ErrorCode;
 
 use super::{SDP, SDP_FRAGMENT};

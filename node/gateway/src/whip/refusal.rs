@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use platform_http::Error;
+use cluster_http::Error;
 use proto::{
     error::{ErrorCode, Retry},
     room::LeaveReason,

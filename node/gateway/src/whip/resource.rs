@@ -7,7 +7,7 @@ use axum::{
     middleware::Next,
     response::Response,
 };
-use platform_http::{Error, body};
+use cluster_http::{Error, body};
 use proto::id::NodeId;
 use rooms_whip::sdpfrag::FRAGMENT_BYTES_MAX;
 

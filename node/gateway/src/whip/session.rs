@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use platform_http::{Caller, Error};
+use cluster_http::{Caller, Error};
 use proto::{
     grant::Grant,
     id::{Identity, ParticipantSid, RoomName, TrackSid},

@@ -2,8 +2,8 @@
 
 use std::{collections::HashMap, sync::Arc};
 
+use cluster_http::Error;
 use parking_lot::Mutex;
-use platform_http::Error;
 use proto::{
     id::{Identity, NodeId, RoomName},
     time::LogTime,

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use platform_http::Error;
+use cluster_http::Error;
 use proto::{
     error::ErrorCode,
     id::{Identity, ParticipantSid, RoomName, TrackSid},

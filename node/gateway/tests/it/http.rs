@@ -2,9 +2,9 @@
 
 use std::{io::Write as _, time::Duration};
 
+use cluster_http::rate_limit::{Limits, Rate};
 use gateway::Config;
 use platform_auth::{Keys, Token, VideoGrant};
-use platform_http::rate_limit::{Limits, Rate};
 use proto::error::{ErrorCode, Retry};
 use rooms_signal::node_api::{ControlLoopRequest, NodeError};
 use tokio::{

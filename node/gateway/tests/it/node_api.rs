@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use cluster_http::Clock;
+use cluster_log::LogClient;
 use gateway::{Config, Gateway};
 use platform_auth::{Keys, Token};
-use platform_http::Clock;
-use platform_log::LogClient;
 use proto::{
     id::{NodeId, ParticipantSid},
     room::{Participant, Room, RoomSettings},

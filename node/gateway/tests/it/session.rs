@@ -3,11 +3,11 @@
 use std::{io::Write as _, time::Duration};
 
 use base64::{Engine as _, engine::general_purpose::URL_SAFE};
+use cluster_http::rate_limit::Limits;
 use futures_util::SinkExt as _;
 use gateway::Config;
 use livekit_protocol as pb;
 use pb::{signal_request::Message as Signal, signal_response::Message as Response};
-use platform_http::rate_limit::Limits;
 use prost::Message as _;
 use proto::room::LeaveReason;
 use rooms_signal::node_api::{Leave, Moved, SessionEvent, SessionMessage};

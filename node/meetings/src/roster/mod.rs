@@ -20,12 +20,12 @@ use axum::{
     Json,
     extract::{FromRef, State},
 };
-use im_server::{Chat, rest::ChatCaller};
-use media_api::LibraryJson;
-use platform_http::{
+use cluster_http::{
     ApiState, Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
+use im_server::{Chat, rest::ChatCaller};
+use media_api::LibraryJson;
 use proto::{error::ErrorCode, im::UserId, store::View};
 use state_calls::rosters::Rosters;
 use tokio::sync::Mutex;

@@ -9,8 +9,8 @@
 
 use std::{collections::HashMap, ops::RangeInclusive, time::Duration};
 
+use cluster_http::Error;
 use im_server::Chat;
-use platform_http::Error;
 use proto::im::UserId;
 
 use super::plan::{Person, Plan};

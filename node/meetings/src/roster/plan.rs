@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use platform_http::{Error, idempotency};
+use cluster_http::{Error, idempotency};
 use proto::{
     im::{AccountState, ConversationId, GroupId, Role, UserId, limit::NAME_BYTES_MAX},
     store::View,

@@ -2,7 +2,7 @@
 
 use aws_lc_rs::hmac;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use platform_http::{Provenance, provenance_to_text};
+use cluster_http::{Provenance, provenance_to_text};
 use serde_json::{Value, json};
 
 use super::{LINK_SECRET, append, create, download, start, tus, upload};

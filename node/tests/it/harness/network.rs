@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use mesh::{Connect, Incoming, MemoryNetwork, Service, Stream, Transport};
+use cluster_mesh::{Connect, Incoming, MemoryNetwork, Service, Stream, Transport};
 use parking_lot::Mutex;
 use proto::id::NodeId;
 use tokio::{

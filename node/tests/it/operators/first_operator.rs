@@ -1,6 +1,6 @@
 //! The setup link.
 
-use operators::{SETUP_LINK_LIFETIME, setup_secret};
+use cluster_operators::{SETUP_LINK_LIFETIME, setup_secret};
 use platform_auth::{KeyGrants, Keys};
 use serde_json::json;
 

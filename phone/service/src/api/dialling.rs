@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use cluster_http::Error;
 use livekit_protocol::{self as pb, SipTransferReason, SipTransferStatus};
 use phone_core::{
     address::Uri,
@@ -10,7 +11,6 @@ use phone_core::{
     message::Status,
     rtp::{Keystroke, QUEUED_KEYS_MAX},
 };
-use platform_http::Error;
 use platform_outbound::ResolveError;
 use proto::{
     error::{ErrorCode, NodeError},

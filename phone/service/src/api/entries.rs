@@ -2,9 +2,9 @@
 
 use std::{collections::BTreeSet, net::IpAddr};
 
+use cluster_http::Error;
 use livekit_protocol as pb;
 use pbjson_types::Timestamp;
-use platform_http::Error;
 use prost::Message as _;
 use proto::error::{ErrorCode, NodeError};
 use state_calls::agents::id_from;

@@ -5,8 +5,8 @@ mod entries;
 mod rules;
 mod trunks;
 
+use cluster_http::Error;
 use phone_core::message::Status;
-use platform_http::Error;
 use proto::error::{ErrorCode, NodeError};
 
 pub use self::entries::Described;

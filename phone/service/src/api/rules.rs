@@ -1,10 +1,10 @@
 //! Dispatch rules.
 #![expect(deprecated, reason = "the SDKs still send the flat form of a rule, and media_encryption")]
 
+use cluster_http::{Error, Reach};
 use livekit_protocol::{
     self as pb, sip_dispatch_rule::Rule, update_sip_dispatch_rule_request::Action,
 };
-use platform_http::{Error, Reach};
 use proto::{
     application::claimant,
     error::{ErrorCode, NodeError},

@@ -1,12 +1,12 @@
 //! Inbound and outbound trunks.
 #![expect(deprecated, reason = "the SDKs still send media_encryption, and list the older trunks")]
 
+use cluster_http::Error;
 use livekit_protocol::{
     self as pb, sip_trunk_info::TrunkKind, update_sip_inbound_trunk_request as inbound,
     update_sip_outbound_trunk_request as outbound,
 };
 use phone_core::{address::Uri, flow::Transport};
-use platform_http::Error;
 use proto::application::claimant;
 use state_telephony::trunks::{InboundScope, Network, PhoneNumber, Scope};
 

@@ -22,6 +22,7 @@ use std::{
     time::Duration,
 };
 
+use cluster_log::LogClient;
 use parking_lot::Mutex;
 use phone_core::{
     diagnosis::SignallingFacts,
@@ -29,7 +30,6 @@ use phone_core::{
     message::{Message, Status},
     redaction::{call_id_of, redact},
 };
-use platform_log::LogClient;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_telephony::sip_calls::ENDED_MAX;

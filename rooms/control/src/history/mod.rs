@@ -7,8 +7,8 @@ mod writer;
 
 use std::{collections::BTreeMap, time::Duration};
 
+use cluster_log::LogClient;
 use platform_auth::Reloadable;
-use platform_log::LogClient;
 use proto::{
     id::{ParticipantSid, PeerId},
     room::Device,

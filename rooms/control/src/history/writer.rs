@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use cluster_log::{LogClient, Update};
 use platform_auth::Reloadable;
-use platform_log::{LogClient, Update};
 use rooms_signal::node_api::{HistoryPolicy, RoomPolicy};
 use state_calls::call_history::{self, CallHistory, CallHistoryCommand, Report, Settings};
 use tokio::sync::mpsc;

@@ -13,7 +13,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use mesh::{Channel, LinkError, Mesh, NodeStream, Peers};
+use cluster_mesh::{Channel, LinkError, Mesh, NodeStream, Peers};
 use parking_lot::Mutex;
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};

@@ -5,7 +5,7 @@ pub(crate) mod data_streams;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use mesh::Peers;
+use cluster_mesh::Peers;
 use proto::{
     id::{Identity, NodeId, ParticipantSid, RoomName},
     media::Delivery,

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use mesh::{Channel, FrameReceiver, FrameSender, Mesh, NodeStream, Peers};
+use cluster_mesh::{Channel, FrameReceiver, FrameSender, Mesh, NodeStream, Peers};
 use prost::Message as _;
 use proto::{backoff::Backoff, id::NodeId};
 use sfu_shard::{

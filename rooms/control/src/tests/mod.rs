@@ -13,9 +13,9 @@ mod relay;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use mesh::{MemoryNetwork, Mesh, Peers};
+use cluster_log::{LogClient, MemoryLog};
+use cluster_mesh::{MemoryNetwork, Mesh, Peers};
 use platform_auth::Keys;
-use platform_log::{LogClient, MemoryLog};
 use proto::{
     error::ErrorCode,
     grant::{Grant, Permission},

@@ -4,11 +4,11 @@
 use std::time::Duration;
 
 use axum::extract::State;
-use futures_util::future::join_all;
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use futures_util::future::join_all;
 use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::ErrorCode,

@@ -4,11 +4,11 @@
 use std::collections::BTreeSet;
 
 use axum::extract::State;
-use futures_util::future::join_all;
-use platform_http::{
+use cluster_http::{
     Caller, Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use futures_util::future::join_all;
 use platform_protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
@@ -317,7 +317,7 @@ pub(super) async fn set_co_host(
     api.change_hosting(room, action).await
 }
 
-/// As [`platform_http::Authenticator::check_outranks`]. Somebody in the waiting room is no host.
+/// As [`cluster_http::Authenticator::check_outranks`]. Somebody in the waiting room is no host.
 pub(super) async fn check_outranks(
     api: &RoomsApi,
     caller: &Caller,

@@ -6,17 +6,17 @@ use axum::{
     extract::{FromRequestParts, State},
     http::request::Parts,
 };
+use cluster_http::{
+    Caller, Error,
+    client_address::address,
+    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
+    rate_limit::network_of,
+};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use platform_auth::{
     AuthError, KeyGrant, Token,
     invite_link::{self, Role, VALID_S_DEFAULT, VALID_S_MAX},
     lineage::{AccountSource, Lineage},
-};
-use platform_http::{
-    Caller, Error,
-    client_address::address,
-    endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
-    rate_limit::network_of,
 };
 use platform_protojson::{ProtoJson, pb};
 use proto::{

@@ -8,7 +8,7 @@ mod links;
 mod overtaking_moves;
 
 use axum::extract::State;
-use platform_http::{
+use cluster_http::{
     Caller, Error, LowerRole,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
 };

@@ -2,7 +2,7 @@
 
 use std::{net::IpAddr, time::Duration};
 
-use platform_http::{Caller, Error, rate_limit::network_of};
+use cluster_http::{Caller, Error, rate_limit::network_of};
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     grant::{Grant, ParticipantKind},

@@ -6,7 +6,7 @@ mod arrivals;
 use std::{ops::Deref, sync::Arc};
 
 use axum::extract::FromRef;
-use platform_http::ApiState;
+use cluster_http::ApiState;
 use rooms_signal::node_api::RoomsClient;
 
 use self::arrivals::WaitingCalls;

@@ -1,7 +1,7 @@
 //! Endpoints of a whiteboard's documents. Their slides are uploaded in [`super::slides`].
 
 use axum::extract::State;
-use platform_http::endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters};
+use cluster_http::endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters};
 use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::RoomName};
 use state_calls::board::{BoardAction, DocumentAction};

@@ -6,13 +6,13 @@ pub(crate) mod slides;
 mod wire;
 
 use axum::extract::State;
-use platform_auth::Claims;
-use platform_http::{
+use cluster_http::{
     ApiState, Caller, Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
     rate_limit::Limits,
     rest::per_identity,
 };
+use platform_auth::Claims;
 use platform_protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::RoomName};
 use state_calls::board::{

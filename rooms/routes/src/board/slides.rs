@@ -8,11 +8,11 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use bytes::Bytes;
-use futures_util::future::BoxFuture;
-use platform_http::{
+use cluster_http::{
     ApiState, Caller, Error, body,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Unread, Upload},
 };
+use futures_util::future::BoxFuture;
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,

@@ -1,6 +1,6 @@
 //! Conversion between the whiteboard's rows and its REST bodies.
 
-use platform_http::Error;
+use cluster_http::Error;
 use platform_protojson::pb;
 use state_calls::board::{Board, Contents, Document, Element, Kind, Page, PageView, Shape};
 

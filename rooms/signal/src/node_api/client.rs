@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use platform_http_core::overloaded;
+use platform_http::overloaded;
 use proto::error::{ErrorCode, NodeError, Retry};
 use tokio::sync::oneshot;
 

@@ -10,7 +10,7 @@ mod objects;
 
 use std::{pin::Pin, sync::OnceLock, time::Duration};
 
-use platform_log::{LogClient, jobs::Attempt};
+use cluster_log::{LogClient, jobs::Attempt};
 use state_machine::outbox::{self, Ack, Delivery, Entry, Outbox, OutboxCommand, ReceiverId};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;

@@ -12,7 +12,7 @@ mod tests;
 
 use std::time::Duration;
 
-use platform_log::LogClient;
+use cluster_log::LogClient;
 use proto::error::NodeError;
 use serde_json::Value;
 use state_machine::outbox::{Webhook, WebhookKind};

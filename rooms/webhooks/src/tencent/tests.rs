@@ -1,6 +1,6 @@
 //! Tests of callbacks in Tencent's format.
 
-use platform_log::MemoryLog;
+use cluster_log::MemoryLog;
 use proto::{
     id::NodeId,
     recorded_file::{RecordedFile, RecordingSource},

@@ -16,9 +16,9 @@ use axum::{
     routing::post,
 };
 use base64::{Engine as _, engine::general_purpose::STANDARD};
+use cluster_log::MemoryLog;
 use livekit_protocol as pb;
 use platform_auth::fixtures::{KEY, NOW_S};
-use platform_log::MemoryLog;
 use proto::{
     id::NodeId,
     media::Source,

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use cluster_http::Error;
 use im_core::requests::{self, ChatRequest, FrameGuard, RequestActor, output};
-use platform_http::Error;
 use proto::{
     im::{
         Actor, Answer, ChatAction, ChatCommand, ChatEvent, ClientKey, Credential, Entity, Query,

@@ -7,12 +7,12 @@ mod socket;
 
 use std::{collections::BTreeMap, time::Duration};
 
+use cluster_http::Error;
 use im_core::{
     requests::FrameGuard,
     resume_buffer::{Close, Owner, ResumeBuffer},
     wire::Codec,
 };
-use platform_http::Error;
 use proto::{
     error::ErrorCode,
     im::{UserId, account::Settings},

@@ -4,8 +4,8 @@
 //! their group.
 
 use axum::extract::State;
+use cluster_http::{Error, endpoint::ApiRequest};
 use im_core::requests;
-use platform_http::{Error, endpoint::ApiRequest};
 use platform_protojson::{ProtoJson, pb};
 
 use super::{ImportBody, Importer, history, import_friends, import_groups, import_members};

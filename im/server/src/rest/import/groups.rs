@@ -1,7 +1,7 @@
 //! The import of groups, and of the channels of communities.
 
+use cluster_http::Error;
 use im_core::requests::{self, time};
-use platform_http::Error;
 use platform_protojson::pb;
 use proto::{
     im::{

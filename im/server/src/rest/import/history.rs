@@ -6,8 +6,8 @@
 
 use std::collections::BTreeMap;
 
+use cluster_http::Error;
 use im_core::wire::pb;
-use platform_http::Error;
 use proto::{
     im::{
         ConversationId,

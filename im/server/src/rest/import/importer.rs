@@ -1,6 +1,6 @@
 //! Where the commands of an import go: into the log, or for a dry run into memory.
 
-use platform_http::{Error, Reach};
+use cluster_http::{Error, Reach};
 use proto::{
     im::{ChatAction, ChatCommand, ChatReply, event::ImportResult},
     store::Batch,

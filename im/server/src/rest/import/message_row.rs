@@ -1,10 +1,10 @@
 //! Reading one row of a history, without the references to other rows.
 
+use cluster_http::Error;
 use im_core::{
     requests::{self, time},
     wire::{normalise, pb},
 };
-use platform_http::Error;
 use proto::{
     im::{
         ClientKey,

@@ -9,11 +9,11 @@ mod message_row;
 mod rows;
 
 use axum::extract::{Path, State};
-use im_core::requests::{self, output::member_failed, time};
-use platform_http::{
+use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
+use im_core::requests::{self, output::member_failed, time};
 use platform_protojson::{ProtoJson, normalise::IgnoredKeys, pb};
 use proto::{
     error::ErrorCode,

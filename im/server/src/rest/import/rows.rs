@@ -1,7 +1,7 @@
 //! The body of an import: lists whose rows are read one by one, so that a bad row fails alone.
 
 use axum::http::request::Parts;
-use platform_http::{Error, endpoint::ApiRequest, error::FieldError, json::type_name, rest::pairs};
+use cluster_http::{Error, endpoint::ApiRequest, error::FieldError, json::type_name, rest::pairs};
 use platform_protojson::{
     ProtoJson,
     normalise::{self, IgnoredKeys, Transport},

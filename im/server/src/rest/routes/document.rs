@@ -1,6 +1,6 @@
 //! What the OpenAPI document says of the table's routes beyond their declarations.
 
-use platform_http::endpoint::OperationSpec;
+use cluster_http::endpoint::OperationSpec;
 use serde_json::{Map, Value, json};
 
 use super::Route;

@@ -9,7 +9,7 @@ mod groups;
 mod messages;
 mod users;
 
-use platform_http::endpoint::{Content, Endpoint};
+use cluster_http::endpoint::{Content, Endpoint};
 use platform_protojson::pb;
 use proto::error::ErrorCode;
 

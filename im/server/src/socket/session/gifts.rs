@@ -1,7 +1,7 @@
 //! A member's requests about the gifts and red envelopes of a live chat.
 
+use cluster_http::{Error, Reach};
 use im_core::{live_chat::ChatMember, wire::pb};
-use platform_http::{Error, Reach};
 use proto::{
     error::{ErrorCode, NodeError},
     im::LiveChatId,

@@ -37,9 +37,9 @@
 
 use std::{pin::pin, sync::Arc, time::Duration};
 
+use cluster_http::rate_limit::SocketPermit;
+use cluster_log::EndingWatch;
 use futures_util::{FutureExt as _, StreamExt as _, stream::FuturesUnordered};
-use platform_http::rate_limit::SocketPermit;
-use platform_log::EndingWatch;
 use proto::{error::ErrorCode, time::LogTime};
 use rand::RngExt as _;
 use tokio::time::{Instant, sleep_until, timeout};
@@ -48,6 +48,7 @@ mod gifts;
 mod node_request;
 mod soft_state;
 
+use cluster_http::{Error, rate_limit::TokenBucket};
 use im_core::{
     node_api::InFlight,
     requests::{self, FrameGuard, output},
@@ -57,7 +58,6 @@ use im_core::{
         pb::{self, client_frame::Body, server_frame::Body as ServerBody},
     },
 };
-use platform_http::{Error, rate_limit::TokenBucket};
 
 use self::node_request::{NodeRequest, ResponseFuture, parse_request, start};
 use super::{

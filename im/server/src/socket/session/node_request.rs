@@ -1,5 +1,6 @@
 //! A session's requests as commands and queries, and the node's replies as responses.
 
+use cluster_http::{Error, Provenance};
 use futures_util::future::BoxFuture;
 use im_core::{
     links::Links,
@@ -10,7 +11,6 @@ use im_core::{
         pb::{client_frame::Body, server_frame::Body as ServerBody},
     },
 };
-use platform_http::{Error, Provenance};
 use proto::{
     error::ErrorCode,
     im::{ChatAction, ChatCommand, Query, command::Actor},

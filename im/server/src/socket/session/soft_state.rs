@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
+use cluster_http::{Error, Reach};
 use im_core::{
     hub::{
         SUBSCRIPTIONS_MAX,
@@ -14,7 +15,6 @@ use im_core::{
     resume_buffer::ResumeBuffer,
     wire::{Codec, pb},
 };
-use platform_http::{Error, Reach};
 use proto::im::{id::UserId, live_chat::LiveChatId};
 use state_streams::stream_details;
 use tokio::time::Instant;

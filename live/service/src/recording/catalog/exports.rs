@@ -10,13 +10,15 @@ use std::{
     sync::Arc,
 };
 
+use cluster_log::jobs::{Attempt, AttemptEnd, Runner, Worker};
+use cluster_store::Redundancy;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use live_core::record::SegmentPlaylist;
 use live_origin::record::{
     Catalog as _, Label, QueuedFile,
     export::{self, Piece},
 };
-use platform_log::jobs::{Attempt, AttemptEnd, Runner, Worker};
+use platform_files::{Bucket, Creation};
 use proto::{
     egress::{
         self, Container, Egress, EgressCommand, ExportFault,
@@ -33,8 +35,6 @@ use state_machine::{
     path_claims::{self, PathClaims, PathCommand, PathHash, PathWriter},
 };
 use state_streams::recordings::{RecordingCommand, Recordings};
-use storage_io::{Bucket, Creation};
-use storage_store::Redundancy;
 use tokio::sync::Semaphore;
 
 use super::{ClusterCatalog, files::derived_id, io_error};

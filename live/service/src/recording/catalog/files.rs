@@ -3,11 +3,13 @@
 use std::{fs::File, io, ops::Range, sync::Arc};
 
 use aws_lc_rs::digest::{SHA256, digest};
+use cluster_store::Redundancy;
 use futures_util::{FutureExt as _, future::BoxFuture};
 use live_core::record::Period;
 use live_origin::record::{
     Catalog, Guard, Label, OpenFile, Outline, Pieces, QueuedFile, RemoteFile, StoredFile,
 };
+use platform_files::disk;
 use proto::{recorded_file::RecordedFile, store::View, time::LogTime};
 use rooms_webhooks::WebhookKind;
 use state_storage::objects;
@@ -17,8 +19,6 @@ use state_streams::{
     },
     stream_sessions,
 };
-use storage_io::disk;
-use storage_store::Redundancy;
 
 use super::{ClusterCatalog, io_error, peers::Request};
 use crate::{mint, withholding::withholds_recordings};

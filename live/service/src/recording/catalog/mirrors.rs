@@ -10,7 +10,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use storage_io::disk;
+use platform_files::disk;
 use tokio::{
     sync::{RwLock, RwLockWriteGuard},
     time::Instant,

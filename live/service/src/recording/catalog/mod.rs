@@ -17,9 +17,10 @@ mod uploads;
 
 use std::{fmt, io, sync::Arc};
 
+use cluster_log::LogClient;
+use cluster_mesh::{Channel, Mesh};
+use cluster_store::{BlobStore, Store};
 use live_origin::record::Recordings;
-use mesh::{Channel, Mesh};
-use platform_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError},
     store::View,
@@ -28,7 +29,6 @@ use rooms_webhooks::Webhooks;
 use state_storage::objects::Collection;
 use state_streams::recordings::{self, Outcome, RecordingCommand};
 use storage_peers::Peers;
-use storage_store::{BlobStore, Store};
 use tokio_util::sync::CancellationToken;
 
 use self::{growing::GrowingFiles, mirrors::Mirrors};

@@ -3,9 +3,9 @@
 use std::{io, ops::Range, sync::Arc};
 
 use bytes::Bytes;
+use cluster_mesh::{Channel, LinkError, Mesh};
 use futures_util::{StreamExt as _, stream};
 use live_origin::record::{Outline, Pieces, RemoteFile};
-use mesh::{Channel, LinkError, Mesh};
 use proto::error::ErrorCode;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use state_streams::recordings;

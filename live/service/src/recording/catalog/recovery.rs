@@ -6,6 +6,7 @@
 
 use std::{collections::BTreeMap, io, time::Duration};
 
+use cluster_store::RemovalHold;
 use live_origin::record::{Label, Recordings};
 use proto::{
     egress::{self, Thumbnails, command::EgressAction},
@@ -15,7 +16,6 @@ use proto::{
 use rooms_webhooks::WebhookKind;
 use state_machine::egress::Egresses;
 use state_streams::recordings::{self, Outcome, PartHeader, PartState, RecordingCommand};
-use storage_store::RemovalHold;
 use tokio::time::{Instant, sleep_until};
 
 use super::{ClusterCatalog, io_error};

@@ -4,9 +4,9 @@
 use std::{io, time::Duration};
 
 use live_origin::record::{FileRetention, Recordings};
+use platform_files::{Bucket, Presence};
 use proto::time::LogTime;
 use state_streams::recordings::{self, FileKind, RecordingCommand};
-use storage_io::{Bucket, Presence};
 use tokio::time::sleep;
 
 use super::ClusterCatalog;

@@ -4,9 +4,10 @@
 
 use std::{io, time::Duration};
 
+use cluster_log::Update;
 use live_core::utc::Utc;
 use live_origin::record::{FileRetention, Recordings};
-use platform_log::Update;
+use platform_files::{Bucket, Creation};
 use proto::{level::Rule, recorded_file::RecordedFile};
 use rooms_webhooks::WebhookKind;
 use state_machine::blobs;
@@ -14,7 +15,6 @@ use state_storage::objects;
 use state_streams::recordings::{
     self, CatalogEntry, FileKind, Outcome, RecordingCommand, RecordingEvent, Upload,
 };
-use storage_io::{Bucket, Creation};
 use tokio::{sync::Notify, time::timeout};
 
 use super::{ClusterCatalog, retention};

@@ -5,6 +5,7 @@ mod tasks;
 
 use std::{sync::Arc, time::Duration};
 
+use cluster_http::{Error, Provenance, Reach};
 use live_core::name_rules::ApplicationRule;
 use live_routes::LiveApi;
 use live_service::{
@@ -12,7 +13,6 @@ use live_service::{
     control::{StreamControl, Target},
 };
 use media_api::MediaContext;
-use platform_http::{Error, Provenance, Reach};
 use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,

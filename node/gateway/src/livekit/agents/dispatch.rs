@@ -1,8 +1,8 @@
 //! Dispatches that come with a room, by `roomConfig.agents` of a token and by `CreateRoom.agents`,
 //! and those that workers ask for.
 
+use cluster_http::{Caller, Error};
 use livekit_protocol as pb;
-use platform_http::{Caller, Error};
 use proto::{
     error::ErrorCode,
     id::{Identity, RoomName},

@@ -14,8 +14,8 @@ use axum::{
     response::Response,
     routing::get,
 };
+use cluster_http::{Caller, Error, Names, client_address::address, overloaded};
 use platform_auth::{AuthError, JOB_CLAIM, KeyGrant, KeySnapshot};
-use platform_http::{Caller, Error, Names, client_address::address, overloaded};
 use proto::id::RoomName;
 use rooms_agents::AgentService;
 use state_calls::agents::{Job, JobKey, Presence};

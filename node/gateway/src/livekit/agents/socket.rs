@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use axum::extract::ws::{CloseFrame, Message, WebSocket, close_code};
 use bytes::Bytes;
+use cluster_http::rate_limit::TokenBucket;
 use livekit_protocol as pb;
 use pb::server_message::Message as ServerMessage;
 use platform_auth::KeySnapshot;
-use platform_http::rate_limit::TokenBucket;
 use proto::grant::Permission;
 use rooms_agents::{
     AgentService, Connection, Order, Worker,

@@ -10,9 +10,9 @@ use axum::{
     response::{IntoResponse, Response},
     routing::get,
 };
+use cluster_http::{Caller, Error, Names, client_address::address};
 use livekit_protocol as pb;
 use platform_auth::KeySnapshot;
-use platform_http::{Caller, Error, Names, client_address::address};
 use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, RoomName},

@@ -1,8 +1,8 @@
 //! The admission of a participant who has a token, but neither a socket nor a peer connection.
 
 use axum::http::request::Parts;
+use cluster_http::{Caller, Error};
 use futures_util::{FutureExt as _, future::BoxFuture};
-use platform_http::{Caller, Error};
 use rooms_signal::node_api::{Join, SessionEvent};
 use tokio::sync::mpsc;
 

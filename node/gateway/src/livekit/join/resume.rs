@@ -9,7 +9,7 @@ use axum::{
     http::{HeaderValue, StatusCode, request::Parts},
     response::Response,
 };
-use platform_http::{Error, rate_limit::SocketPermit};
+use cluster_http::{Error, rate_limit::SocketPermit};
 use proto::{
     id::{NodeId, ParticipantSid},
     room::ParticipantState,

@@ -1,7 +1,7 @@
 //! Carrying out a session's requests for data blobs. Each runs in a task of its own, so that the
 //! session answers pings while the log is slow.
 
-use platform_http::overloaded;
+use cluster_http::overloaded;
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,

@@ -6,10 +6,10 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use cluster_log::EndingWatch;
 use livekit_protocol as pb;
 use pb::signal_response::Message as Response;
 use platform_auth::{KeySnapshot, Token};
-use platform_log::EndingWatch;
 use prost::Message as _;
 use proto::{
     error::NodeError,

@@ -10,12 +10,12 @@ use std::{
 
 use axum::extract::ws::{CloseFrame, Message, WebSocket, close_code};
 use bytes::Bytes;
+use cluster_http::rate_limit::{Limits, SocketPermit, TokenBucket};
 use futures_util::{
     SinkExt as _, StreamExt as _,
     stream::{SplitSink, SplitStream},
 };
 use livekit_protocol::signal_request::Message as Request;
-use platform_http::rate_limit::{Limits, SocketPermit, TokenBucket};
 use rooms_signal::livekit::signal::decode_frame;
 use tokio::{
     sync::mpsc,

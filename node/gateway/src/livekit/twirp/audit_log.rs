@@ -1,8 +1,8 @@
 //! What a call of the server API is about, for the audit log. Its path names only the method.
 
 use axum::http::Extensions;
+use cluster_operators::AuditNote;
 use livekit_protocol as pb;
-use operators::AuditNote;
 
 use super::{body::Form, error::TwirpError};
 

@@ -6,7 +6,7 @@ use axum::{
     http::{HeaderValue, StatusCode, header},
     response::{IntoResponse, Response},
 };
-use platform_http::{Error, error::status_of};
+use cluster_http::{Error, error::status_of};
 use proto::error::{ErrorCode, Retry};
 use rooms_signal::node_api::NodeError;
 use serde::Serialize;

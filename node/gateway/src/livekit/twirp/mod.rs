@@ -30,8 +30,8 @@ use axum::{
     response::{IntoResponse, Response},
     routing::any,
 };
-use platform_http::{Caller, Error, Names};
-use platform_log::Freshness;
+use cluster_http::{Caller, Error, Names};
+use cluster_log::Freshness;
 use tokio::time::{Instant, timeout};
 
 use self::{body::Form, deduplicate::RecentNonces, error::TwirpError, room::Rpc};
@@ -109,7 +109,7 @@ impl Api {
         let caller = self.shared.authenticator.authenticate(&parts)?;
         let form = Form::of(&parts.headers)?;
         let limit = self.shared.config.limits.body_bytes_max;
-        let reading = platform_http::body::read(body, limit);
+        let reading = cluster_http::body::read(body, limit);
         // The methods that wait for a telephone have no other timeout than this of their body.
         let body = if sip::RINGING_PATHS.iter().any(|ringing| ringing.ends_with(path)) {
             let patience = self.shared.config.limits.request_after_max;
@@ -117,7 +117,7 @@ impl Api {
         } else {
             reading.await
         };
-        let body = body.map_err(|platform_http::body::TooLarge| Error::TooLarge { limit })?;
+        let body = body.map_err(|cluster_http::body::TooLarge| Error::TooLarge { limit })?;
         audit_log::note_targets(&parts.extensions, method, form, &body);
         self.count_call(&caller)?;
 

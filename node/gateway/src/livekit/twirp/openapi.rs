@@ -1,7 +1,7 @@
 //! The methods of the server API as the OpenAPI document lists them. Their messages are LiveKit's,
 //! whose schema it does not repeat.
 
-use platform_http::endpoint::{Anonymous, Content, Endpoint, OperationSpec};
+use cluster_http::endpoint::{Anonymous, Content, Endpoint, OperationSpec};
 use serde_json::{Map, Value, json};
 
 const CREATE: &str = "roomCreate";

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use axum::extract::Request;
 use bytes::Bytes;
+use cluster_http::Error;
 use livekit_protocol as pb;
 use pb::{data_packet::Value, rpc_response};
-use platform_http::Error;
 use prost::Message as _;
 use proto::{
     error::{ErrorCode, NodeError},

@@ -7,9 +7,9 @@ use axum::{
     response::Response,
 };
 use bytes::Bytes;
+use cluster_http::{Caller, Error, LowerRole};
 use livekit_protocol as pb;
 use platform_auth::invite_link::came_by_link;
-use platform_http::{Caller, Error, LowerRole};
 use prost::Message as _;
 use proto::{
     error::ErrorCode,

@@ -1,9 +1,9 @@
 //! Twirp `SIP` service: trunks, dispatch rules, and telephone calls.
 
+use cluster_http::Error;
 use livekit_protocol::{self as pb, update_sip_dispatch_rule_request::Action};
 use phone_service::{Described, EgressMaker, PhoneService, SipError};
 use platform_auth::KeyGrant;
-use platform_http::Error;
 use prost::Message;
 use proto::{error::NodeError, room::Reject};
 use serde::Serialize;

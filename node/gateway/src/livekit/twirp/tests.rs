@@ -1,9 +1,9 @@
 //! Tests of the Twirp `RoomService`.
 
 use axum::http::StatusCode;
+use cluster_http::Error;
 use livekit_protocol as pb;
 use platform_auth::{Token, VideoGrant};
-use platform_http::Error;
 use prost::Message;
 use proto::{
     error::{ErrorCode, Retry},

@@ -1,6 +1,6 @@
 //! The OpenAPI operation of a declared route.
 
-use platform_http::endpoint::{Content, OperationSpec, RightSpec};
+use cluster_http::endpoint::{Content, OperationSpec, RightSpec};
 use proto::error::ErrorCode;
 use serde_json::{Map, Value, json};
 

@@ -4,12 +4,12 @@ use std::sync::{Arc, LazyLock};
 
 use axum::{Router, routing::get};
 use bytes::Bytes;
-use im_core::wire::pb::JSON_SCHEMAS;
-use platform_http::{
+use cluster_http::{
     endpoint::{Anonymous, Content, Endpoint, OperationSpec},
     path_prefix,
     rest::{Schemas, encode, respond},
 };
+use im_core::wire::pb::JSON_SCHEMAS;
 use serde_json::{Map, Value, json};
 
 use self::{examples::Example, operation_id::operation_id};

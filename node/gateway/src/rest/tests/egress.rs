@@ -1,6 +1,6 @@
 //! Tests of the egress endpoints.
 
-use platform_log::LogClient;
+use cluster_log::LogClient;
 use reqwest::{Client, Method, header::HeaderMap};
 use serde_json::{Value, json};
 

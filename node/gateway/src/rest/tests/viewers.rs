@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use cluster_log::LogClient;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use platform_auth::VideoGrant;
-use platform_log::LogClient;
 use proto::{
     id::{NodeId, StreamName},
     link_keys::LinkMaker,

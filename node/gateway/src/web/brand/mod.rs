@@ -17,8 +17,8 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use bytes::Bytes;
+use cluster_http::Error;
 use platform_auth::Reloadable;
-use platform_http::Error;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 

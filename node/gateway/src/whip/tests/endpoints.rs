@@ -5,8 +5,8 @@ use std::sync::{
     atomic::{AtomicU64, Ordering},
 };
 
+use cluster_http::Clock;
 use platform_auth::VideoGrant;
-use platform_http::Clock;
 use proto::{
     error::{ErrorCode, Retry},
     grant::ParticipantKind,

@@ -6,6 +6,8 @@ use std::{
     time::Duration,
 };
 
+use cluster_http::Clock;
+use cluster_log::LogClient;
 use futures_util::{SinkExt as _, StreamExt as _};
 use gateway::{Config, Gateway};
 use im_core::{
@@ -14,8 +16,6 @@ use im_core::{
 };
 use im_server::{Chat, Mint};
 use platform_auth::{Keys, Token, secret::Secret};
-use platform_http::Clock;
-use platform_log::LogClient;
 use proto::{
     id::NodeId,
     im::{

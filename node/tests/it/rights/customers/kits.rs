@@ -1,6 +1,6 @@
 //! A *kit* is one credential of each kind that a maker can hand out, each with its ties.
 
-use operators::setup_secret;
+use cluster_operators::setup_secret;
 use platform_auth::Keys;
 use serde_json::{Value, json};
 

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, io::Read as _};
 use base64::{Engine as _, alphabet, engine};
 use livekit_protocol as pb;
 use pb::signal_request::Message as Request;
-use platform_http_core::Error;
+use platform_http::Error;
 use prost::Message as _;
 use proto::id::ParticipantSid;
 

@@ -5,7 +5,7 @@ use std::io::Write as _;
 use base64::engine::general_purpose::{URL_SAFE, URL_SAFE_NO_PAD};
 use livekit_protocol as pb;
 use pb::signal_request::Message as Request;
-use platform_http_core::Error;
+use platform_http::Error;
 use proptest::prelude::*;
 
 use super::*;

@@ -16,9 +16,9 @@ mod unified;
 mod web;
 mod webhooks;
 
+use cluster_http::Error;
 use live_routes::egress_id;
 use livekit_protocol as pb;
-use platform_http::Error;
 use proto::{
     egress::{Egress, EgressSpec, Target, command::StreamNaming},
     error::ErrorCode,

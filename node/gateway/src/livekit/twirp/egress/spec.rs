@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use platform_http::Error;
+use cluster_http::Error;
 use proto::egress::{
     AudioCoding, Container, EgressSpec, PassthroughSource, Recording, Screenshots, Target,
 };

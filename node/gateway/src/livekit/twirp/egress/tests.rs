@@ -7,7 +7,7 @@ use crate::testing;
 
 struct Api {
     url: String,
-    log: platform_log::LogClient,
+    log: cluster_log::LogClient,
     client: reqwest::Client,
     token: String,
 }

@@ -1,8 +1,8 @@
 //! The webhooks that a request names, checked and sealed.
 
+use cluster_http::Error;
 use livekit_protocol as pb;
 use platform_auth::stream_keys;
-use platform_http::Error;
 use proto::egress::{EgressWebhook, Target, spec::WEBHOOKS_MAX};
 use reqwest::Url;
 use state_machine::outbox::WebhookKind;

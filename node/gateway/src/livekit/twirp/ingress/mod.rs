@@ -80,7 +80,7 @@ impl Rpc<'_> {
         self.caller.require_ingress(Some(&guest.room))?;
         let update = IngressAction::Update { guest: Box::new(guest) };
         let changed = shared.live_api.change_ingress(&self.caller, before.id, update).await?;
-        self.show(&changed.ok_or(platform_http::Error::NotFound)?).await
+        self.show(&changed.ok_or(cluster_http::Error::NotFound)?).await
     }
 
     async fn list_ingress(&self, request: pb::ListIngressRequest) -> Outcome {
