@@ -8,7 +8,7 @@ use super::{FILES, find};
 
 /// Whether the gateway serves this below `/docs/` itself.
 fn is_beside_the_book(path: &str) -> bool {
-    let schema = path.strip_prefix("proto/").map(|file| Path::new("../im/schema").join(file));
+    let schema = path.strip_prefix("proto/").map(|file| Path::new("../../proto/schema").join(file));
     path == "api" || schema.is_some_and(|file| file.is_file())
 }
 
@@ -81,9 +81,9 @@ fn the_next_pages_lead_once_through_the_whole_manual_and_the_previous_ones_back(
     assert_eq!(visited.len(), forwards.len(), "the contents have a page twice");
 
     let is_visited = |path: &str| find(path).is_some_and(|file| visited.contains(file.path));
-    let mut lost = markdown_files(Path::new("../docs"));
-    lost.retain(|path| !is_visited(path.trim_start_matches("../docs/")));
-    assert_eq!(lost, ["../docs/SUMMARY.md"], "all other pages belong in the contents");
+    let mut lost = markdown_files(Path::new("../../docs"));
+    lost.retain(|path| !is_visited(path.trim_start_matches("../../docs/")));
+    assert_eq!(lost, ["../../docs/SUMMARY.md"], "all other pages belong in the contents");
 
     let backwards = walk(forwards.last().unwrap(), "prev");
     forwards.reverse();
