@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, UdpSocket};
 
-use conditions::Condition;
+use platform_runtime::conditions::Condition;
 
 use crate::config::Config;
 

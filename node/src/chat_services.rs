@@ -19,11 +19,11 @@ use crate::config::Config;
 #[derive(Clone)]
 pub(crate) struct ChatServices {
     context: ServiceContext,
-    callbacks: notify_callbacks::Callbacks,
-    push: notify_push::Push,
-    files: im_files::Files,
-    sms: notify_sms::Sms,
-    exporter: im_export::Exporter,
+    callbacks: im_notify::callbacks::Callbacks,
+    push: im_notify::push::Push,
+    files: im_server::files::Files,
+    sms: im_notify::sms::Sms,
+    exporter: im_server::export::Exporter,
     oidc: OidcLogins,
 }
 
@@ -46,21 +46,21 @@ impl ChatServices {
             is_dev: config.dev,
         };
         let sms_secrets = config.keyring.kept_secrets(SealingSecret::Sms);
-        let sms = notify_sms::Sms::start(&config.sms, sms_secrets, &context)?;
+        let sms = im_notify::sms::Sms::start(&config.sms, sms_secrets, &context)?;
         let phones = sms.clone();
-        let sections: Vec<im_export::Section> = vec![
-            Box::new(notify_push::personal_data),
+        let sections: Vec<im_server::export::Section> = vec![
+            Box::new(im_notify::push::personal_data),
             Box::new(im_server::oidc::personal_data),
             Box::new(meetings::personal_data),
             Box::new(move |rows, user| phones.personal_data(rows, user)),
         ];
 
         Ok(Self {
-            callbacks: notify_callbacks::Callbacks::start(&config.callbacks, &context)?,
-            push: notify_push::Push::start(&config.push, &context)?,
+            callbacks: im_notify::callbacks::Callbacks::start(&config.callbacks, &context)?,
+            push: im_notify::push::Push::start(&config.push, &context)?,
             files: crate::files::start(config, &context, store).context("starting file storage")?,
             sms,
-            exporter: im_export::Exporter::start(&context, store, sections),
+            exporter: im_server::export::Exporter::start(&context, store, sections),
             oidc: OidcLogins::start(&config.chat.oidc, chat, config.lasting_chat_secrets())?,
             context,
         })

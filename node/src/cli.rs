@@ -166,7 +166,7 @@ pub(crate) enum Cluster {
     /// Make, list or revoke the tokens with which new nodes join.
     Token {
         #[command(flatten)]
-        command: cluster_join::TokenCommand,
+        command: cluster_admin::join::TokenCommand,
         #[command(flatten)]
         target: Target,
     },

@@ -7,7 +7,7 @@
 use std::{fs, path::Path};
 
 use anyhow::ensure;
-use conditions::Condition;
+use platform_runtime::conditions::Condition;
 use proto::id::NodeId;
 
 use crate::{addresses, config::Config};

@@ -6,14 +6,16 @@ use anyhow::Context as _;
 use cluster_http::{Clock, Error};
 use cluster_tls::Tls;
 use gateway::{EdgeGateway, EdgeHealth};
-use live_edge::Uplink;
 use live_origin::{
-    Hls, StreamRegistry, hls,
+    Hls, StreamRegistry,
+    edge::Uplink,
+    hls,
     registry::{self, StreamError},
     rtmp::RtmpServer,
     supervisor::TranscoderPool,
 };
 use live_service::edges::start_playback;
+use platform_runtime::spawn;
 use proto::error::{ErrorCode, NodeError};
 use tokio::{
     net::TcpListener,

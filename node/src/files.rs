@@ -9,7 +9,7 @@ pub(crate) fn start(
     config: &Config,
     context: &ServiceContext,
     store: &Store,
-) -> anyhow::Result<im_files::Files> {
+) -> anyhow::Result<im_server::files::Files> {
     let worker = live_service::worker(&config.egress.worker);
-    Ok(im_files::Files::start(&config.files, context, store, worker)?)
+    Ok(im_server::files::Files::start(&config.files, context, store, worker)?)
 }

@@ -48,7 +48,7 @@ pub(crate) async fn wait_before_serving(
         biased;
         () = until_reached(cluster, explain) => Ok(()),
         error = failure::of_log(cluster) => Err(error),
-        () = cluster_join::serve_health(listener, reasons) => bail!("the HTTP listener failed"),
+        () = cluster_admin::join::serve_health(listener, reasons) => bail!("the HTTP listener failed"),
     }
 }
 

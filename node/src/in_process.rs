@@ -9,6 +9,7 @@ use std::{net::SocketAddr, path::Path};
 use anyhow::ensure;
 use cluster_http::handoff::{Handoff, Transport};
 use metrics_exporter_prometheus::PrometheusHandle;
+use platform_runtime::spawn;
 use tokio::{io::DuplexStream, task::JoinHandle};
 use tokio_util::sync::{CancellationToken, DropGuard};
 

@@ -67,6 +67,7 @@ use anyhow::Context as _;
 use clap::{Parser, Subcommand};
 use cluster_raft::{Incompatible, StartError};
 use config::{Config, Flags};
+use platform_runtime::spawn;
 
 /// The exit status when a restart cannot help, from sysexits.h.
 const EX_CONFIG: u8 = 78;
@@ -155,7 +156,8 @@ struct ServeArgs {
 pub fn run_program() -> ExitCode {
     platform_files::permissions::restrict_umask();
     if library::launcher::is_requested() {
-        let workers = [media_vision::WORKERS, media_speech::WORKERS, media_dubbing::WORKERS];
+        let workers =
+            [media_vision::WORKERS, media_speech::WORKERS, media_speech::dubbing::WORKERS];
         return library::launcher::launch(&workers.concat());
     }
     // Before the heap grows: a huge page that it has touched stays resident as a whole.
@@ -165,7 +167,8 @@ pub fn run_program() -> ExitCode {
         Err(error) => {
             // Logging may not have started yet. A closed standard error is ignored.
             for line in format!("stoa: {}", failure::describe(&error)).lines() {
-                let _ = writeln!(std::io::stderr(), "{}", platform_logging::Escaped(line));
+                let _ =
+                    writeln!(std::io::stderr(), "{}", platform_telemetry::logging::Escaped(line));
             }
             if error.is::<cluster_admin::Unwell>() {
                 return ExitCode::from(EX_UNWELL);

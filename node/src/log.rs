@@ -9,12 +9,12 @@ use std::{
 };
 
 use bytes::Bytes;
-use cluster_join::{JoinService, Local};
+use cluster_admin::join::{JoinService, Local};
 use cluster_log::{Dispatcher, Log, LogClient, LogEvent, Outcome, Replica};
 use cluster_raft::{ClusterHandle, Event, Member, ProposeError, Start, StateMachine, Unreadable};
-use conditions::Condition;
 use futures_util::future::BoxFuture;
 use im_search::{Feed, Index};
+use platform_runtime::{conditions::Condition, spawn};
 use proto::{
     cluster::ClusterIdentity,
     error::{ErrorCode, NodeError, Retry},
@@ -60,7 +60,7 @@ pub(crate) async fn start(
     let accepts_lost_log = config.accepts_lost_log;
     let storage = config.store_settings()?;
     let mut config =
-        cluster_raft::Config { accepts_lost_log, ..cluster_join::prepare(&local).await? };
+        cluster_raft::Config { accepts_lost_log, ..cluster_admin::join::prepare(&local).await? };
     if let Some(simulation) = &simulation {
         simulation.adapt(&mut config);
     }
@@ -69,10 +69,10 @@ pub(crate) async fn start(
         Start::Bootstrap if is_new => {
             refuse_founding_on_stored_files(&storage).await?;
             if simulation.is_none() {
-                cluster_join::refuse_founding_if_called(&local).await?;
+                cluster_admin::join::refuse_founding_if_called(&local).await?;
             }
         }
-        Start::Join if is_new => cluster_join::forget_calls(&local)?,
+        Start::Join if is_new => cluster_admin::join::forget_calls(&local)?,
         Start::Bootstrap | Start::Join => {}
     }
 

@@ -9,6 +9,7 @@ use cluster_log::LogClient;
 use cluster_raft::ClusterHandle;
 use cluster_store::Store;
 use live_service::LiveService;
+use platform_runtime::spawn;
 use proto::{id::ShardId, unit::Bitrate};
 use rooms_control::{NodeGauges, RelayChannels};
 use rooms_webhooks::Webhooks;

@@ -35,7 +35,7 @@ pub(crate) fn check(config: &Config, media: &[IpAddr]) -> anyhow::Result<()> {
         config.refuse_new_placeholders(None)?;
     }
     cluster_admin::backup::refuse_unfinished_restore(&config.data)?;
-    cluster_join::check(&crate::log::local(config, media))
+    cluster_admin::join::check(&crate::log::local(config, media))
 }
 
 /// Refuses to serve as root from another user's data folder. That user's service could not open
@@ -108,7 +108,7 @@ fn check_advertised(config: &Config) -> anyhow::Result<()> {
     if let Some(ip) = heard.or_else(|| config.rtc.node_ips.first()) {
         check("rtc.node_ips", *ip, bind)?;
     }
-    let mesh = cluster_join::parse_address(&config.cluster.address).unwrap_or_default();
+    let mesh = cluster_admin::join::parse_address(&config.cluster.address).unwrap_or_default();
     if let Ok(address) = mesh.parse::<SocketAddr>() {
         check("cluster.address", address.ip(), config.bind)?;
     }

@@ -6,7 +6,6 @@ use anyhow::Context as _;
 use applications::{Keyring, KeyringFollower, Registrar, SealingSecret};
 use cluster_log::LogClient;
 use cluster_operators::OperatorService;
-use conditions::Condition;
 use gateway::{
     GatewayState,
     config::{ConfigReload, ReloadRequest},
@@ -14,6 +13,7 @@ use gateway::{
 use im_server::Chat;
 use live_service::LiveService;
 use platform_auth::{Keys, Reloadable};
+use platform_runtime::{conditions::Condition, spawn};
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
@@ -84,7 +84,7 @@ pub(crate) struct Reloader {
     pub(crate) shared: SharedSettings,
     pub(crate) api: GatewayState,
     pub(crate) chat: Chat,
-    pub(crate) join: cluster_join::JoinService,
+    pub(crate) join: cluster_admin::join::JoinService,
     pub(crate) services: ChatServices,
     pub(crate) live: Arc<LiveService>,
     pub(crate) library: crate::library::MediaService,
@@ -202,7 +202,7 @@ impl Reloader {
         let embed = next.embed.load()?;
         let filter = next.log.filter()?;
         self.join.reload(&next.cluster)?;
-        platform_logging::set_filter(&filter.directives)?;
+        platform_telemetry::logging::set_filter(&filter.directives)?;
         self.tls.reload(tls);
         self.live.reload(live);
         self.shared.applications.configure(next.key_files(), Some(self.keyring_follower(next)));

@@ -6,6 +6,7 @@ use anyhow::Context as _;
 use cluster_log::LogClient;
 use im_search::{ERASE_WITHIN, Host, Index, Indexer, Settings};
 use im_server::Mint;
+use platform_runtime::spawn;
 use proto::store::View;
 
 use crate::config::Config;

@@ -3,10 +3,11 @@
 
 use std::time::Duration;
 
-use cluster_join::JoinService;
+use cluster_admin::join::JoinService;
 use cluster_raft::ClusterHandle;
 use cluster_store::Store;
 use platform_auth::Reloadable;
+use platform_runtime::spawn;
 use proto::error::{ErrorCode, NodeError, Retry};
 use tokio_util::task::AbortOnDropHandle;
 

@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use cluster_admin::Process;
+use platform_runtime::spawn;
 use sd_notify::NotifyState::{self, Custom, Ready, Status, Stopping, Watchdog};
 use sfu_shard::ShardHandle;
 use tokio::time::sleep;

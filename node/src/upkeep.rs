@@ -3,13 +3,13 @@
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use applications::Registrar;
-use cluster_admin::{NodeFiles, UpkeepSettings};
-use cluster_join::JoinService;
+use cluster_admin::{NodeFiles, UpkeepSettings, join::JoinService};
 use cluster_raft::{DataFault, ScrubReport};
 use cluster_tls::Tls;
 use futures_util::future::BoxFuture;
 use im_search::Index;
-use media_engines::{Engine, Engines};
+use media_sandbox::engines::{Engine, Engines};
+use platform_runtime::spawn;
 
 use crate::{chat_services::ChatServices, config::Config, reload::SharedSettings};
 

@@ -4,9 +4,10 @@ use std::{net::IpAddr, sync::Arc, time::Duration};
 
 use anyhow::Context;
 use applications::UsageReporter;
-use cluster_admin::{MetricsProbe, Monitor, Process, ReadinessProbe, Upkeep, UpkeepSettings};
+use cluster_admin::{
+    MetricsProbe, Monitor, Process, ReadinessProbe, Upkeep, UpkeepSettings, join::JoinService,
+};
 use cluster_http::{Clock, endpoint::Endpoints, handoff::Handoff};
-use cluster_join::JoinService;
 use cluster_log::LogClient;
 use cluster_operators::OperatorService;
 use cluster_raft::{ClusterHandle, Role};
@@ -16,6 +17,7 @@ use gateway::{Gateway, config::ReloadRequest};
 use im_core::resume_buffer::Close;
 use im_server::{Chat, Mint};
 use live_service::LiveService;
+use platform_runtime::spawn;
 use proto::{egress::command::Quota, media::Codec};
 use rooms_control::NodeGauges;
 use rooms_signal::node_api::{AdminCall, ControlLoopRequest, Requests};
@@ -64,7 +66,8 @@ pub(crate) async fn serve(mut config: Config, host: Host) -> anyhow::Result<()> 
     let index = im_search::Index::default();
     let started = start_log(&config, &ips, &index, simulation, &mut signals).await?;
     let Some(StartedLog { cluster, log, join, dispatcher, .. }) = started else { return Ok(()) };
-    let _traces = platform_traces::Exporter::start(&config.otlp, &config.program, log.node().0)?;
+    let _traces =
+        platform_telemetry::traces::Exporter::start(&config.otlp, &config.program, log.node().0)?;
     let shared = SharedSettings::start(&mut config, &log).await?;
     let webhooks = start_webhooks(&config, &shared, &log).await?;
     let (store, _startup) = start_store(&config, &shared, &cluster, &log, &join).await?;

@@ -27,6 +27,7 @@ pub mod bits;
 pub mod cluster;
 pub mod egress;
 pub mod error;
+pub mod folding;
 pub mod grant;
 pub mod id;
 pub mod im;

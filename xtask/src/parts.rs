@@ -18,12 +18,12 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "node",
         sources: &[
-            "Cargo.", ".cargo/", "proto/", "platform/spawn/", "state/machine/", "platform/",
+            "Cargo.", ".cargo/", "proto/", "platform/runtime/src/spawn.rs/", "state/machine/", "platform/",
             "node/gateway/",
             "node/", "state/machine/src/standing", "state/calls/src/shares/",
             "state/machine/src/makers.", "platform/auth/src/viewing.", "state/registry/",
             "state/calls/", "state/chat-services/", "state/cluster/", "state/library/",
-            "state/operators/", "state/storage/", "state/streams/", "state/chat-effects/",
+            "state/cluster/", "state/cluster/", "state/streams/", "state/chat-effects/",
         ],
         scenarios: &[
             "e2e/api.", "e2e/call.", "e2e/chat.", "e2e/check.", "e2e/generated-clients.",
@@ -35,9 +35,9 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "telemetry",
         sources: &[
-            "platform/logging/", "platform/metrics/", "platform/traces/", "node/src/telemetry/",
-            "cluster/health/", "cluster/admin/src/monitor", "platform/outbound/",
-            "platform/conditions/", "cluster/admin/src/survey",
+            "platform/telemetry/src/logging/", "platform/metrics/", "platform/telemetry/src/traces/", "node/src/telemetry/",
+            "cluster/admin/src/health/", "cluster/admin/src/monitor", "platform/outbound/",
+            "platform/runtime/src/conditions.rs/", "cluster/admin/src/survey",
         ],
         scenarios: &[
             "e2e/health.", "e2e/metrics.", "e2e/monitoring.", "e2e/privacy.", "e2e/reference.",
@@ -49,7 +49,7 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "cluster/tls/", "sfu/turn/", "state/cluster/src/certificates/", "node/gateway/src/listen.",
             "node/gateway/src/downloads.", "node/gateway/src/http2.", "node/src/addresses.",
-            "node/src/public_address.", "node/src/tls.", "node/src/turn.", "platform/descriptors/",
+            "node/src/public_address.", "node/src/tls.", "node/src/turn.", "platform/runtime/src/descriptors/",
         ],
         scenarios: &[
             "e2e/balancer.", "e2e/connection-check.", "e2e/hostile.", "e2e/live/rtmps.",
@@ -62,7 +62,7 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "cluster/", "cluster/mesh/", "cluster/log/", "proto/src/level/", "state/machine/src/jobs/",
             "state/cluster/src/joins/", "node/src/cli.", "node/src/log.", "node/src/upkeep.",
-            "chaos/", "platform/background/",
+            "chaos/", "platform/runtime/src/background/",
         ],
         scenarios: &[
             "e2e/addresses.", "e2e/clock.", "e2e/cluster.", "e2e/faults.", "e2e/guides/production.",
@@ -77,7 +77,7 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "storage/", "cluster/admin/src/backup/", "cluster/admin/src/storage_routes.",
             "state/cluster/src/backups", "state/machine/src/blobs/", "state/machine/src/losses.",
-            "state/storage/src/objects/", "state/machine/src/backup_table.",
+            "state/cluster/src/objects/", "state/machine/src/backup_table.",
         ],
         scenarios: &[
             "e2e/files/cluster.", "e2e/files/s3.", "e2e/files/tus.", "e2e/library/s3.",
@@ -108,7 +108,7 @@ pub(crate) const PARTS: &[Part] = &[
             "rooms/", "state/rooms/", "state/machine/src/rooms.", "state/calls/src/data_blobs/",
             "state/streams/src/forwarding.", "state/calls/src/notes/", "node/gateway/src/api/",
             "node/gateway/src/forward/", "node/gateway/src/livekit/", "node/gateway/src/rest/tests/notes.",
-            "live/routes/src/api/", "live/routes/src/api/viewing.", "live/routes/src/api/shares.",
+            "live/service/src/routes/api/", "live/service/src/routes/api/viewing.", "live/service/src/routes/api/shares.",
         ],
         scenarios: &[
             "e2e/api.", "e2e/call.", "e2e/cluster.", "e2e/data", "e2e/forward.", "e2e/guides/call.",
@@ -119,7 +119,7 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "whip",
-        sources: &["rooms/whip/", "node/gateway/src/whip/"],
+        sources: &["rooms/signal/src/whip/", "node/gateway/src/whip/"],
         scenarios: &["e2e/live/whep.", "e2e/live/whip.", "e2e/reference.", "e2e/whip."],
     },
     Part {
@@ -130,7 +130,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "agents",
         sources: &[
-            "rooms/agents/", "state/machine/src/agent", "state/calls/src/agents/",
+            "rooms/routes/src/agent_workers/", "state/machine/src/agent", "state/calls/src/agents/",
             "node/gateway/src/livekit/agents/",
             "rooms/routes/src/agents.", "node/gateway/src/livekit/twirp/agent_dispatch.",
         ],
@@ -205,12 +205,12 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "console",
         sources: &[
-            "cluster/operators/", "state/operators/src/operators/", "state/operators/src/audit_log/",
+            "cluster/operators/", "state/cluster/src/operators/", "state/cluster/src/audit_log/",
             "state/machine/src/operator_table.",
             "node/src/operator.", "node/src/setup_link.", "im/server/src/oidc/",
             "state/chat-services/src/oidc_bindings/", "web/src/messages/account/",
             "web/src/console", "web/src/core/", "web/src/style/",
-            "web/src/words/", "platform/oidc/", "platform/outbound/", "platform/password/",
+            "web/src/words/", "platform/http/src/oidc/", "platform/outbound/", "platform/http/src/password/",
         ],
         scenarios: &[
             "e2e/console.", "e2e/operators/", "e2e/reference.", "e2e/routes.", "e2e/sms/page.",
@@ -220,10 +220,10 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "chat",
         sources: &[
-            "im/", "state/chat/", "state/folding/", "proto/src/im", "state/machine/src/chat",
+            "im/", "state/chat/", "proto/src/folding/", "proto/src/im", "state/machine/src/chat",
             "state/chat-services/src/chat_invitations/", "state/machine/src/call_message.",
             "state/machine/src/erasure_table.", "state/registry/personal_data.",
-            "state/chat-services/src/exports/", "platform/password/", "platform/protojson/",
+            "state/chat-services/src/exports/", "platform/http/src/password/", "platform/http/src/protojson/",
             "state/chat-services/src/reports/", "node/src/search_index.", "proto/schema/",
             "im/server/src/viewers.", "state/chat-services/src/erasures/",
             "state/chat-services/src/audience.", "state/chat-services/src/gifts/",
@@ -266,16 +266,16 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "files",
         sources: &[
-            "im/files/", "state/chat-effects/src/files/", "platform/formats/", "node/src/files.",
+            "im/server/src/files/", "state/chat-effects/src/files/", "platform/formats/", "node/src/files.",
             "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
-            "platform/worker/",
+            "platform/runtime/src/worker.rs/",
         ],
         scenarios: &["e2e/files/", "e2e/reference."],
     },
     Part {
         name: "push",
         sources: &[
-            "im/push/", "im/providers/", "state/chat-services/src/push/",
+            "im/notify/src/push/", "im/notify/src/providers/", "state/chat-services/src/push/",
             "platform/outbound/", "state/machine/src/web_push.",
         ],
         scenarios: &["e2e/live/details.", "e2e/push/", "e2e/reference."],
@@ -283,7 +283,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "callbacks",
         sources: &[
-            "im/callbacks/", "platform/outbound/", "state/chat-effects/src/callbacks/",
+            "im/notify/src/callbacks/", "platform/outbound/", "state/chat-effects/src/callbacks/",
             "state/machine/src/callback_", "im/server/src/review/",
         ],
         scenarios: &["e2e/callbacks/", "e2e/live/control.", "e2e/reference."],
@@ -291,7 +291,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "sms",
         sources: &[
-            "im/sms/", "im/carriers/", "state/chat-services/src/sms/", "platform/outbound/",
+            "im/notify/src/sms/", "im/notify/src/carriers/", "state/chat-services/src/sms/", "platform/outbound/",
         ],
         scenarios: &["e2e/reference.", "e2e/sms/"],
     },
@@ -315,12 +315,12 @@ pub(crate) const PARTS: &[Part] = &[
         name: "audience",
         sources: &[
             "live/service/src/viewers/", "state/streams/src/stream_details/",
-            "state/streams/src/stream_viewers/", "live/routes/src/stream_details.",
-            "live/routes/src/audience.", "node/gateway/src/rest/live_chats.",
-            "live/routes/src/viewers.", "live/routes/src/viewer_tokens.", "web/src/watch",
+            "state/streams/src/stream_viewers/", "live/service/src/routes/stream_details.",
+            "live/service/src/routes/audience.", "node/gateway/src/rest/live_chats.",
+            "live/service/src/routes/viewers.", "live/service/src/routes/viewer_tokens.", "web/src/watch",
             "web/src/player/", "web/src/core/", "web/src/style/", "web/src/words/", "web/src/chat/",
-            "live/routes/src/api/viewing.", "im/server/src/viewers.", "platform/auth/src/viewing.",
-            "live/routes/src/posters.", "live/routes/src/stream_links.",
+            "live/service/src/routes/api/viewing.", "im/server/src/viewers.", "platform/auth/src/viewing.",
+            "live/service/src/routes/posters.", "live/service/src/routes/stream_links.",
             "state/streams/src/chat_moderation/", "im/server/src/live_moderation.",
         ],
         scenarios: &[
@@ -331,7 +331,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "edges",
         sources: &[
-            "live/edge/", "live/service/src/edges/", "node/gateway/src/edge.", "node/src/edge.",
+            "live/origin/src/edge/", "live/service/src/edges/", "node/gateway/src/edge.", "node/src/edge.",
             "node/src/config/edge.", "platform/outbound/",
         ],
         scenarios: &["e2e/live/edges.", "e2e/reference."],
@@ -343,11 +343,11 @@ pub(crate) const PARTS: &[Part] = &[
             "live/service/src/egress/", "live/service/src/forwarding/", "proto/src/egress",
             "state/rooms/src/egress/", "state/machine/src/egress/", "state/streams/src/links/",
             "state/machine/src/path_claims/",
-            "state/calls/src/shares/", "state/machine/src/makers.", "live/routes/src/api/shares.",
-            "state/streams/src/mixes/", "live/routes/src/api/egress", "live/routes/src/egress/",
-            "live/routes/src/links.", "live/routes/src/targets.", "web/src/live/",
+            "state/calls/src/shares/", "state/machine/src/makers.", "live/service/src/routes/api/shares.",
+            "state/streams/src/mixes/", "live/service/src/routes/api/egress", "live/service/src/routes/egress/",
+            "live/service/src/routes/links.", "live/service/src/routes/targets.", "web/src/live/",
             "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
-            "platform/worker/", "node/gateway/src/livekit/twirp/egress", "web/src/chat/",
+            "platform/runtime/src/worker.rs/", "node/gateway/src/livekit/twirp/egress", "web/src/chat/",
             "web/src/core/",
         ],
         scenarios: &[
@@ -369,8 +369,8 @@ pub(crate) const PARTS: &[Part] = &[
         name: "ingress",
         sources: &[
             "live/service/src/ingress/", "state/rooms/src/ingress/", "state/machine/src/ingress.",
-            "state/calls/src/shares/", "state/machine/src/makers.", "live/routes/src/api/shares.",
-            "live/routes/src/api/ingress.", "live/routes/src/ingress.", "live/mixer/",
+            "state/calls/src/shares/", "state/machine/src/makers.", "live/service/src/routes/api/shares.",
+            "live/service/src/routes/api/ingress.", "live/service/src/routes/ingress.", "live/mixer/",
             "live/core/src/rtp/", "live/service/src/live_to_rtp/",
             "node/gateway/src/livekit/twirp/ingress", "live/service/src/pull/ingress_url.",
         ],
@@ -415,7 +415,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "library playback",
         sources: &[
-            "media/package/", "media/playback/", "media/renditions/", "media/subtitles/",
+            "media/package/", "media/library/src/playback/", "media/live/src/renditions/", "media/model/src/subtitles/",
             "web/src/player/", "web/src/embed.", "web/src/words/", "platform/formats/",
         ],
         scenarios: &[
@@ -427,7 +427,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "library tasks",
         sources: &[
-            "media/inspect/", "media/model/", "media/sandbox/", "media/steps/", "media/tasks/",
+            "media/steps/src/inspect/", "media/model/", "media/sandbox/", "media/steps/", "media/tasks/",
             "state/library/src/tasks/",
         ],
         scenarios: &[
@@ -441,8 +441,8 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "library analysis",
         sources: &[
-            "media/engines/", "media/review/", "media/scenes/", "media/speech/", "media/vision/",
-            "media/dubbing/", "media/onnx/", "node/src/models/",
+            "media/sandbox/src/engines/", "media/steps/src/review/", "media/speech/src/scenes/", "media/speech/", "media/vision/",
+            "media/speech/src/dubbing/", "media/sandbox/src/onnx.rs/", "node/src/models/",
         ],
         scenarios: &[
             "e2e/library/captions.", "e2e/library/engines.", "e2e/library/erasing.",
@@ -453,7 +453,7 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "live tasks",
-        sources: &["media/live/", "media/pages/"],
+        sources: &["media/live/", "media/tasks/src/pages/"],
         scenarios: &[
             "e2e/library/captions.", "e2e/library/live-", "e2e/library/page-takeover.",
             "e2e/library/recordings.", "e2e/reference.", "solo/library/pages.",

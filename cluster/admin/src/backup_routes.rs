@@ -11,13 +11,16 @@ use axum::{
     http::StatusCode,
     response::{IntoResponse as _, Response},
 };
-use background::{PacedWriter, ScratchFile};
 use cluster_http::{
     Caller, Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, Unread},
 };
 use cluster_store::Collection;
 use platform_files::disk::WithinReserve;
+use platform_runtime::{
+    background::{PacedWriter, ScratchFile},
+    spawn,
+};
 use proto::{
     error::{ErrorCode, Retry},
     time::LogTime,

@@ -6,6 +6,7 @@ use std::{
     sync::{Arc, Weak},
 };
 
+use platform_runtime::spawn;
 use tokio::{sync::Mutex, task::JoinError};
 
 /// Held by the work that runs. Work notices a dropped request only when it writes, and an export

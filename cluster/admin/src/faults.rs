@@ -3,10 +3,11 @@
 
 use std::{collections::VecDeque, time::Duration};
 
-use cluster_health::verdict::Fault;
 use cluster_raft::{ClusterHandle, DataFault};
 use parking_lot::Mutex;
 use proto::time::LogTime;
+
+use crate::health::verdict::Fault;
 
 /// Every kind of [`Fault`], so that each has a metric before it happens.
 pub const FAULT_KINDS: [&str; 17] = [

@@ -22,6 +22,8 @@ mod client;
 pub mod commands;
 mod export_key;
 mod faults;
+pub mod health;
+pub mod join;
 mod log_time;
 mod model;
 mod monitor;

@@ -1,11 +1,12 @@
 //! JSON bodies of the admin API. A new field needs a default, because the commands also read the
 //! answers of the previous release.
 
-use cluster_health::verdict::{Finding, Severity};
 use proto::level::Level;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_machine::jobs;
+
+use crate::health::verdict::{Finding, Severity};
 
 /// A node that is to become part of the cluster.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]

@@ -6,10 +6,6 @@ use axum::{
     Json,
     extract::{Query, State, rejection::QueryRejection},
 };
-use cluster_health::{
-    figures::{Series, Window},
-    verdict::Verdict,
-};
 use cluster_http::{
     Caller, Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, Unread},
@@ -21,6 +17,10 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Admin,
     api::AdminApi,
+    health::{
+        figures::{Series, Window},
+        verdict::Verdict,
+    },
     model::LastBackup,
     routes::malformed,
     survey::{COUNTED_WITHIN, Survey},

@@ -3,7 +3,7 @@
 use std::io::{IsTerminal as _, Write as _};
 
 use cluster_store::CollectionStatus;
-use platform_logging::Escaped;
+use platform_telemetry::logging::Escaped;
 use proto::id::NodeId;
 
 use crate::model::{Advice, Job, LastBackup, LevelStatus, Status};

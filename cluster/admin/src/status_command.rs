@@ -2,13 +2,13 @@
 
 use std::io::Write as _;
 
-use cluster_health::verdict::Severity;
 use futures_util::future::join_all;
 use reqwest::Method;
 
 use crate::{
     client::{ANSWER_WITHIN, Client},
     commands::compare_keys,
+    health::verdict::Severity,
     model::Status,
     output::{say, show},
 };

@@ -18,13 +18,14 @@ use cluster_http::{
 };
 use cluster_raft::{ChangeError, Role};
 use cluster_store::{HandOver, ObjectId, PartName};
+use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     id::NodeId,
     recorded_file::is_name,
 };
 use serde::Deserialize;
-use state_storage::objects::Record;
+use state_cluster::objects::Record;
 use tokio::time::{Instant, sleep};
 
 use crate::{

@@ -3,7 +3,8 @@
 use std::{any::Any, fmt, ops::Deref, sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use platform_traces::Span;
+use platform_runtime::spawn;
+use platform_telemetry::traces::Span;
 use proto::{
     error::{ErrorCode, NodeError, Retry, SubmitError},
     id::NodeId,

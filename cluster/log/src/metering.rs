@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, ops::Range};
 
-use conditions::Condition;
+use platform_runtime::conditions::Condition;
 use proto::{
     application::{ApplicationRefusal, Limit, LimitReached, claimant},
     error::NodeError,

@@ -11,6 +11,7 @@ use std::{
 
 use bytes::Bytes;
 use parking_lot::{Mutex, MutexGuard};
+use platform_runtime::spawn;
 use proto::id::NodeId;
 use tokio::sync::{mpsc, watch};
 

@@ -3,6 +3,7 @@
 use std::{net::IpAddr, pin::pin, sync::Arc, time::Duration};
 
 use bytes::Bytes;
+use platform_runtime::spawn;
 use proto::id::NodeId;
 use serde::{Serialize, de::DeserializeOwned};
 use tokio::{

@@ -5,7 +5,7 @@
 
 use axum::{extract::MatchedPath, http::request::Parts};
 use platform_auth::KeyGrant;
-use state_operators::operators::Role;
+use state_cluster::operators::Role;
 
 /// The grants with which a request goes on to its handler.
 pub(crate) type Grants = &'static [KeyGrant];

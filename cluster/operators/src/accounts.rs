@@ -8,11 +8,11 @@ use cluster_http::{
     Error, Maker, count_made,
     endpoint::{ApiCaller, ApiRequest, Created, Endpoint, Endpoints, PathParameters, Unread},
 };
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, level::Rule, time::LogTime};
 use schemars::JsonSchema;
 use serde::Serialize;
-use state_operators::operators::{
+use state_cluster::operators::{
     self, Change, Credential, Operator, OperatorCommand, Operators, Role,
 };
 

@@ -2,9 +2,9 @@
 
 use std::{fmt, time::Duration};
 
-use platform_oidc::{Registration, names_person, secure_url};
+use platform_http::oidc::{Registration, names_person, secure_url};
 use serde::{Deserialize, Serialize};
-use state_operators::operators::{ProviderClaims, Role};
+use state_cluster::operators::{ProviderClaims, Role};
 
 /// The longest session: 30 days.
 const SESSION_H_MAX: u32 = 720;

@@ -17,9 +17,9 @@ use platform_auth::{
     KeyGrant, Keys, Token,
     secret::{Secret, Secrets},
 };
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::error::{ErrorCode, NodeError};
-use state_operators::operators::{self, Credential, OperatorCommand, Operators};
+use state_cluster::operators::{self, Credential, OperatorCommand, Operators};
 
 use crate::{
     AuditNote, Shared,

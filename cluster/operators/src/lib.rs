@@ -28,8 +28,8 @@ use axum::{Router, extract::FromRef};
 use cluster_http::{ApiState, rate_limit::RequestLimits, rest::Endpoints};
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
-use platform_oidc::Provider;
-use platform_password::Hasher;
+use platform_http::{oidc::Provider, password::Hasher};
+use platform_runtime::spawn;
 use tokio::task::AbortHandle;
 
 pub use self::{

@@ -14,7 +14,7 @@ use platform_auth::{
     lineage::{Lineage, OperatorSource},
 };
 use proto::error::{ErrorCode, NodeError};
-use state_operators::{audit_log::ActorKind, operators::Role};
+use state_cluster::{audit_log::ActorKind, operators::Role};
 
 use crate::{
     Shared,

@@ -4,9 +4,9 @@ use aws_lc_rs::digest::{SHA256, digest};
 use axum::http::request::Parts;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use cluster_http::Error;
-use platform_protojson::pb;
+use platform_http::protojson::pb;
 use proto::{error::ErrorCode, time::LogTime};
-use state_operators::operators::{
+use state_cluster::operators::{
     self, Credential, Operator, OperatorCommand, ProviderClaims, Role, SessionDigest, SignIn,
 };
 

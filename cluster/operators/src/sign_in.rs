@@ -9,10 +9,12 @@ use cluster_http::{
     rate_limit::network_of,
 };
 use cluster_log::Freshness;
-use platform_oidc::{Provider, Purpose, Ticket};
-use platform_protojson::{ProtoJson, pb};
+use platform_http::{
+    oidc::{Provider, Purpose, Ticket},
+    protojson::{ProtoJson, pb},
+};
 use proto::error::{ErrorCode, NodeError};
-use state_operators::operators::{
+use state_cluster::operators::{
     self, Credential, NAME_BYTES_MAX, Operator, OperatorCommand, Operators,
 };
 use tokio::time::Instant;
@@ -175,7 +177,7 @@ async fn check_needs_no_groups(shared: &Shared, person: &Person) -> Result<(), E
     if person.role.is_some() && person.role >= known.map(|operator| operator.role) {
         return Ok(());
     }
-    Err(platform_oidc::withheld_groups(&person.claims.groups_claim))
+    Err(platform_http::oidc::withheld_groups(&person.claims.groups_claim))
 }
 
 async fn show(

@@ -12,7 +12,7 @@ use cluster_http::{
 use proto::store::View;
 use schemars::JsonSchema;
 use serde::Serialize;
-use state_operators::audit_log::{ActorKind, AuditEntry};
+use state_cluster::audit_log::{ActorKind, AuditEntry};
 
 use crate::Shared;
 

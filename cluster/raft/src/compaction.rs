@@ -3,8 +3,8 @@
 use std::{sync::Arc, time::Duration};
 
 use cluster_mesh::Mesh;
-use conditions::{Condition, MINUTE};
 use openraft::async_runtime::watch::WatchReceiver;
+use platform_runtime::conditions::{Condition, MINUTE};
 use proto::id::NodeId;
 use tokio::time::sleep;
 

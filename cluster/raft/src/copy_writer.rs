@@ -7,7 +7,7 @@ use std::{
     sync::Arc,
 };
 
-use background::PacedWriter;
+use platform_runtime::{background, background::PacedWriter};
 
 use crate::file::disk_space;
 

@@ -6,6 +6,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use platform_runtime::background;
+
 /// The name of a file that is being made. The file is removed unless it was renamed or kept.
 pub(crate) struct Unfinished {
     pub(crate) path: PathBuf,

@@ -7,6 +7,7 @@ use std::{io, sync::Arc, time::Duration};
 
 use cluster_mesh::{Mesh, Service};
 use parking_lot::Mutex;
+use platform_runtime::spawn;
 use proto::id::NodeId;
 use tokio::time::Instant;
 

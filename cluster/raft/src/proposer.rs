@@ -4,6 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use cluster_mesh::{ConnectionClass, FrameReceiver, FrameSender, LinkError, RpcClient, Service};
+use platform_runtime::spawn;
 use tokio::{
     sync::{mpsc, watch},
     task::JoinHandle,

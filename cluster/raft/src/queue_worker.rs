@@ -2,6 +2,7 @@
 
 use std::{io, thread};
 
+use platform_runtime::spawn;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::clock::TimeSource;

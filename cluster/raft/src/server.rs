@@ -10,7 +10,6 @@ use std::{
     time::Duration,
 };
 
-use background::PacedWriter;
 use bytes::Bytes;
 use cluster_mesh::{FrameReceiver, FrameSender, LinkError, Mesh, Service};
 use futures_util::{
@@ -23,6 +22,7 @@ use openraft::{
     impls::ProgressResponder,
     raft::{AppendEntriesRequest, ClientWriteResult, VoteRequest},
 };
+use platform_runtime::{background, background::PacedWriter, spawn};
 use tokio::{
     sync::{mpsc, oneshot},
     time::sleep,

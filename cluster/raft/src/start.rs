@@ -12,6 +12,7 @@ use std::{
 use cluster_mesh::{Incoming, Mesh, QuicTransport, RpcClient, Transport};
 use futures_util::future::BoxFuture;
 use openraft::{async_runtime::watch::WatchReceiver, vote::RaftLeaderId};
+use platform_runtime::spawn;
 use proto::level::Level;
 use tokio::sync::{Mutex, mpsc, watch};
 

@@ -3,6 +3,7 @@
 use std::panic::AssertUnwindSafe;
 
 use futures_util::{FutureExt, future::BoxFuture};
+use platform_runtime::spawn;
 use tokio::{sync::watch, task::JoinSet};
 
 /// Tasks whose panic fails the node.

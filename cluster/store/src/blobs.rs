@@ -10,16 +10,16 @@ use proto::{
     id::NodeId,
 };
 use state_chat_effects::files::Variant;
+use state_cluster::objects::{Object, ObjectId, Part, Record};
 use state_machine::blobs::{BlobCommand, Blobs, Place};
-use state_storage::objects::{Object, ObjectId, Part, Record};
-use storage_peers::Pieces;
 use tokio::{
     fs::{self, File},
     time::timeout,
 };
 
 use crate::{
-    Operation, Placement, Redundancy, Volume, local_copy::LocalCopy, read::LOCAL_PIECE_WITHIN,
+    Operation, Placement, Redundancy, Volume, local_copy::LocalCopy, peer_protocol::Pieces,
+    read::LOCAL_PIECE_WITHIN,
 };
 
 /// How long a new blob waits for a row that retains it.

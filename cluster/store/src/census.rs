@@ -14,7 +14,7 @@ use std::{
 
 use cluster_log::LogClient;
 use proto::{error::NodeError, id::NodeId};
-use state_storage::objects::{self, Collection, Object};
+use state_cluster::objects::{self, Collection, Object};
 use tokio::{sync::Mutex, time::Instant};
 
 use crate::{

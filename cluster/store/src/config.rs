@@ -4,7 +4,7 @@ use std::{path::PathBuf, time::Duration};
 
 use platform_files::Bucket;
 use serde::{Deserialize, Serialize};
-use state_storage::objects::Collection;
+use state_cluster::objects::Collection;
 
 /// The row of a file in chat lists no more nodes.
 const COPIES_MAX: usize = state_chat_effects::files::NODES_MAX;

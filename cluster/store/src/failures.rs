@@ -2,16 +2,17 @@
 
 use std::{collections::VecDeque, fmt::Display, io};
 
-use conditions::{Condition, MINUTE};
 use parking_lot::Mutex;
+use platform_runtime::conditions::{Condition, MINUTE};
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     time::LogTime,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use state_storage::objects::{Collection, ObjectId};
-use storage_peers::RETRY_AFTER;
+use state_cluster::objects::{Collection, ObjectId};
+
+use crate::peer_protocol::RETRY_AFTER;
 
 /// Failures that a node remembers of each collection.
 const FAILURES_MAX: usize = 100;

@@ -19,13 +19,13 @@ use std::{
     str::FromStr,
 };
 
-use conditions::Condition;
 use platform_files::{
     checked::{BlockSums, UNSUMMED_BYTES_MAX},
     disk,
 };
+use platform_runtime::{conditions::Condition, spawn};
 use proto::id::NodeId;
-use state_storage::objects::{Collection, Object, ObjectId, Part, PartName};
+use state_cluster::objects::{Collection, Object, ObjectId, Part, PartName};
 use tokio::fs::{self, File};
 
 use crate::{VolumeSettings, config::VolumeKeys, disk_watch::DiskWatch};

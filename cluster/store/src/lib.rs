@@ -1,7 +1,7 @@
 //! The one store of bytes: chat's files, the library's files, recordings and screenshots, on the
 //! disks of several nodes or in S3.
 //!
-//! An object never changes. The log has a row for each (`state_storage::objects`); this crate moves
+//! An object never changes. The log has a row for each (`state_cluster::objects`); this crate moves
 //! the bytes, keeps the number of their copies, and knows how many lack one. Any node reads any
 //! object. Routes, rights and quotas belong to its users.
 //!
@@ -29,6 +29,7 @@ mod local_copy;
 mod machine;
 mod object_lock;
 mod own_volumes;
+pub mod peer_protocol;
 mod peers;
 mod placement;
 mod presence;
@@ -50,8 +51,7 @@ use cluster_log::LogClient;
 use cluster_mesh::Mesh;
 use platform_files::OwnCluster;
 use proto::id::NodeId;
-pub use state_storage::objects::{Collection, Object, ObjectId, Part, PartName};
-use storage_peers::Peers;
+pub use state_cluster::objects::{Collection, Object, ObjectId, Part, PartName};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 pub use self::{
@@ -74,6 +74,7 @@ use self::{
     presence::Presence, readiness::Awaited, regions::Regions, stamps::StampedBucket,
     upkeep::ScrubProgress,
 };
+use crate::peer_protocol::Peers;
 
 /// Rows that are read at once.
 const PAGE_ROWS: usize = 500;

@@ -15,7 +15,7 @@ use std::{
 use bytes::Bytes;
 use parking_lot::Mutex;
 use platform_files::checked::{BlockSums, CheckedFile, SumsSource};
-use state_storage::objects::{Part, PartName};
+use state_cluster::objects::{Part, PartName};
 
 use crate::{Volume, verify::may_be_damage};
 

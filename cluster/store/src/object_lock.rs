@@ -6,7 +6,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use state_storage::objects::ObjectId;
+use state_cluster::objects::ObjectId;
 use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
 
 /// The locks that are held or awaited. Their number is bounded by that of requests and repairs.

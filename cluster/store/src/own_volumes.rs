@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, io, time::Duration};
 
 use cluster_log::LogClient;
 use proto::level::Rule;
-use state_storage::objects::{self, Collection};
+use state_cluster::objects::{self, Collection};
 use tokio::time::sleep_until;
 
 use crate::{

@@ -11,12 +11,16 @@ use platform_files::tus::Chunk;
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
 use state_chat_effects::files::{self, Address, FileId, Variant};
+use state_cluster::objects::{Collection, Object, ObjectId, Part, PartName, Record};
 use state_machine::blobs::Place;
-use state_storage::objects::{Collection, Object, ObjectId, Part, PartName, Record};
-use storage_peers::{Exchange, Patience, Peers};
 use tokio::time::timeout;
 
-use crate::{NodeReport, Store, Volume, failures::count_refusal, local_copy::LocalCopy};
+use crate::{
+    NodeReport, Store, Volume,
+    failures::count_refusal,
+    local_copy::LocalCopy,
+    peer_protocol::{Exchange, Patience, Peers},
+};
 
 /// The time to catch up with the log, for a piece of an object that this node has no row of.
 const ROW_WITHIN: Duration = Duration::from_secs(2);
@@ -169,7 +173,7 @@ pub(crate) fn serve(store: &Store) {
 
     let shared = store.clone();
     let answer = move |request, exchange| answer_blob_request(shared.clone(), request, exchange);
-    storage_peers::serve(mesh, Channel::Blobs, |_| count_refusal("busy", 1), answer);
+    crate::peer_protocol::serve(mesh, Channel::Blobs, |_| count_refusal("busy", 1), answer);
 
     let shared = store.clone();
     let answer = move |request: StoreRequest, exchange: Exchange| {
@@ -181,7 +185,7 @@ pub(crate) fn serve(store: &Store) {
             exchange.reply(&report).await
         }
     };
-    storage_peers::serve(mesh, Channel::Storage, |_| count_refusal("busy", 1), answer);
+    crate::peer_protocol::serve(mesh, Channel::Storage, |_| count_refusal("busy", 1), answer);
 }
 
 async fn answer_blob_request(

@@ -8,17 +8,17 @@ use platform_files::{
     checked::{BlockSummer, BlockSums, UNSUMMED_BYTES_MAX},
     disk,
 };
+use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
 };
+use state_cluster::objects::{Object, ObjectId, Part, PartName, Record};
 use state_machine::blobs::Place;
-use state_storage::objects::{Object, ObjectId, Part, PartName, Record};
-use storage_peers::Pieces;
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::{CachedCopy, Operation, Volume, local_copy::LocalCopy, peers};
+use crate::{CachedCopy, Operation, Volume, local_copy::LocalCopy, peer_protocol::Pieces, peers};
 
 /// Pieces of one range that are asked for at once.
 const PIECES_AHEAD_MAX: usize = 3;

@@ -13,6 +13,7 @@ use std::{
 
 use parking_lot::Mutex;
 use platform_files::disk;
+use platform_runtime::spawn;
 use proto::error::{ErrorCode, NodeError, Retry};
 use tokio::{sync::Semaphore, time::timeout};
 

@@ -19,8 +19,8 @@ use proto::{
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use state_cluster::objects::{self, Collection, ObjectId, PartName, Record};
 use state_machine::dates::rfc3339;
-use state_storage::objects::{self, Collection, ObjectId, PartName, Record};
 use tokio::{
     fs,
     time::{Instant, sleep, timeout},

@@ -9,7 +9,7 @@ use futures_util::future::join_all;
 use proto::{error::NodeError, id::NodeId, time::LogTime};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use state_storage::objects::{self, Collection, ObjectId};
+use state_cluster::objects::{self, Collection, ObjectId};
 use tokio::time::timeout;
 
 use crate::{

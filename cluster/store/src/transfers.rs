@@ -8,7 +8,7 @@ use std::{
 
 use parking_lot::Mutex;
 use proto::id::NodeId;
-use state_storage::objects::ObjectId;
+use state_cluster::objects::ObjectId;
 use tokio::time::Instant;
 
 /// When each node last asked for a piece of one object.

@@ -9,7 +9,8 @@ use platform_files::{
     checked::{BlockSummer, BlockSums, UNSUMMED_BYTES_MAX},
     disk,
 };
-use state_storage::objects::{Object, ObjectId, Part, PartName};
+use platform_runtime::spawn;
+use state_cluster::objects::{Object, ObjectId, Part, PartName};
 use tokio::{
     fs::{self, File},
     sync::{Semaphore, watch},

@@ -16,9 +16,8 @@ use proto::{
     id::NodeId,
     level::Rule,
 };
+use state_cluster::objects::{self, Collection, ObjectId, PartName, Record};
 use state_machine::Domain;
-use state_storage::objects::{self, Collection, ObjectId, PartName, Record};
-use storage_peers::Peers;
 use tokio::time::timeout;
 
 use crate::{
@@ -28,6 +27,7 @@ use crate::{
     folder::Folder,
     local_copy::KnownParts,
     object_lock::ObjectLocks,
+    peer_protocol::Peers,
     placement::ClusterView,
     read::LOCAL_PIECE_WITHIN,
     space::{Disks, Space},

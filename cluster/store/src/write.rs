@@ -5,7 +5,7 @@ use std::{io, sync::Arc};
 
 use platform_files::disk;
 use proto::{error::NodeError, id::NodeId};
-use state_storage::objects::{Object, ObjectId, Part, Record};
+use state_cluster::objects::{Object, ObjectId, Part, Record};
 use tokio::fs::File;
 
 use crate::{

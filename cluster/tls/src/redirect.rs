@@ -10,6 +10,7 @@ use hyper::{
     service::service_fn,
 };
 use hyper_util::rt::TokioIo;
+use platform_runtime::{descriptors, spawn};
 use tokio::{
     net::{TcpListener, TcpStream},
     task::JoinSet,

@@ -10,7 +10,10 @@ use std::{
 use anyhow::{Context as _, Result};
 use cluster_log::LogClient;
 use cluster_mesh::Mesh;
-use conditions::{Condition, MINUTE};
+use platform_runtime::{
+    conditions::{Condition, MINUTE},
+    spawn,
+};
 use rustls::{ServerConfig, crypto::aws_lc_rs::default_provider};
 use state_cluster::certificates::Certificates;
 use tokio::{net::TcpListener, sync::watch, time::sleep};

@@ -79,7 +79,7 @@ pub enum Request {
         /// The reply's destination.
         back: CommandReply,
         /// The span of the HTTP request that it came from.
-        parent: platform_traces::Parent,
+        parent: platform_telemetry::traces::Parent,
     },
     /// A query. It sees all events delivered so far, and every command acknowledged on this node.
     Query {

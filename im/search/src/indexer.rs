@@ -9,7 +9,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-use conditions::{Condition, MINUTE};
+use platform_runtime::{
+    background,
+    conditions::{Condition, MINUTE},
+};
 use proto::{store::View, time::LogTime};
 use state_chat::ChatRows;
 

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use cluster_http::Error;
 use cluster_log::LogClient;
 use im_core::hub::{BlockCache, Hub};
+use platform_runtime::spawn;
 use proto::im::{Answer, ChatEvent, ConversationId, Entity, Query, QueryKind, UserId};
 use state_chat::ChatRows;
 

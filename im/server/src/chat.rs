@@ -24,7 +24,8 @@ use im_core::{
 };
 use parking_lot::Mutex;
 use platform_auth::{Claims, Reloadable, secret::Secrets};
-use platform_password::Hasher;
+use platform_http::password::Hasher;
+use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
@@ -40,8 +41,8 @@ use proto::{
 };
 use rooms_signal::open_rooms::OpenRoomEvent;
 use state_chat_services::chat_invitations::ChatInvitations;
+use state_cluster::operators::Operators;
 use state_machine::{applications::Applications, egress::Egresses, rooms::Rooms};
-use state_operators::operators::Operators;
 use state_streams::stream_bans::StreamBans;
 use tokio::{
     sync::{Notify, oneshot},
@@ -423,7 +424,7 @@ impl Chat {
         self.admit(&command)?;
         let (back, reply) = oneshot::channel();
         let back = CommandReply::Caller(back);
-        let parent = platform_traces::Parent::current();
+        let parent = platform_telemetry::traces::Parent::current();
         self.put(Request::Propose { command: Box::new(command), provenance, back, parent }).await?;
         Ok(PendingReply::Change(reply))
     }
@@ -451,7 +452,7 @@ impl Chat {
         })?;
         // Made only now: if it were dropped, it would tell the client that the outcome is unknown.
         let back = CommandReply::Session(make_in_flight());
-        let parent = platform_traces::Parent::default();
+        let parent = platform_telemetry::traces::Parent::default();
         let provenance = Provenance::default();
         place.send(Request::Propose { command: Box::new(command), provenance, back, parent });
         Ok(())

@@ -8,6 +8,7 @@ use std::{sync::Arc, time::Duration};
 use cluster_mesh::{Channel, Mesh, NodeStream};
 use futures_util::future::join_all;
 use im_core::resume_buffer::ResumeBuffer;
+use platform_runtime::spawn;
 use proto::{
     id::NodeId,
     im::id::{DeviceId, UserId},

@@ -110,7 +110,7 @@ impl Chat {
         self.admit(&command)?;
         let (chat, turn) = (self.clone(), self.hold(ReviewLane::of(&command))?);
         let (back, reply) = oneshot::channel();
-        let parent = platform_traces::Parent::current();
+        let parent = platform_telemetry::traces::Parent::current();
         tokio::spawn(parent.scope(async move {
             let reply = chat.review_and_submit(command, guard, options, turn).await;
             // The caller may be gone.

@@ -1,6 +1,6 @@
 //! What can be lastingly wrong with recordings and with the mixer, in whichever part notices it.
 
-use conditions::{Condition, MINUTE};
+use platform_runtime::conditions::{Condition, MINUTE};
 
 /// A recording has a gap, or is gone.
 pub const RECORDING_FAILED: Condition = Condition::new(

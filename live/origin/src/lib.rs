@@ -13,6 +13,7 @@
 
 pub mod clock;
 mod connect;
+pub mod edge;
 pub mod error;
 pub mod failures;
 mod flv;

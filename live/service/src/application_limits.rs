@@ -9,6 +9,7 @@ use cluster_log::{Demand, LogClient, count_limit_refusal, counted_refusal};
 use live_core::failover::{Input, public_name};
 use live_origin::registry::{Eviction, StreamRegistry};
 use platform_auth::Keys;
+use platform_runtime::spawn;
 use proto::{
     application::{ApplicationRefusal, Limit, LimitReached},
     id::{ApplicationName, StreamName},

@@ -37,6 +37,7 @@ mod recording;
 mod remote_streams;
 mod reporter;
 mod request;
+pub mod routes;
 pub mod rtmp_sessions;
 mod saved_jobs;
 mod service;

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use cluster_log::{LogClient, SubmitError};
+use platform_runtime::spawn;
 use state_machine::Domain;
 use tokio::{sync::mpsc, time::timeout};
 use tokio_util::task::{TaskTracker, task_tracker::TaskTrackerToken};

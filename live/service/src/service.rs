@@ -13,14 +13,16 @@ use cluster_mesh::Mesh;
 use cluster_store::{Collection, Store};
 use futures_util::future::join_all;
 use live_core::{mp4::Mp4Demuxers, name_rules::OutputRule, url_signing::StreamAccess};
-use live_edge::EdgeServer;
 use live_origin::{
-    Hls, StreamRegistry, hls, http,
+    Hls, StreamRegistry,
+    edge::EdgeServer,
+    hls, http,
     record::{self, DiskReserve, Recordings},
     registry, rtmp,
     supervisor::TranscoderPool,
 };
 use platform_auth::{Keys, Reloadable, stream_keys};
+use platform_runtime::spawn;
 use rooms_control::{IngressRequest, TapRequest};
 use rooms_signal::streams::Origin;
 use rooms_webhooks::Webhooks;

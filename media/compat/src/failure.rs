@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use media_api::Error;
+use media_library::api::Error;
 use media_model::FieldError;
 use proto::error::{ErrorCode, NodeError};
 
@@ -108,6 +108,6 @@ impl From<NodeError> for Failure {
 /// For the REST API.
 impl From<Failure> for Error {
     fn from(failure: Failure) -> Self {
-        media_api::invalid(failure.error)
+        media_library::api::invalid(failure.error)
     }
 }

@@ -1,6 +1,6 @@
 //! Procedures, which are orchestrations that requests call by name.
 
-use media_api::{Error, Scope};
+use media_library::api::{Error, Scope};
 use media_tasks::Tasks;
 
 /// The number of the orchestration with this name, or else with this number.

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use media_api::{Error, Scope, invalid};
 use proto::error::ErrorCode;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -13,6 +12,7 @@ use state_library::{
 
 use crate::{
     Library,
+    api::{Error, Scope, invalid},
     details::{self, comparable},
 };
 

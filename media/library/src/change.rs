@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use media_api::{MediaContext, Permit, Scope};
 use media_model::{
     Fault, FaultKind, FieldError,
     asset::{AssetFile, AssetSource, AssetState, FileRole, NewAsset},
@@ -28,6 +27,7 @@ use state_library::{
 };
 
 use crate::{
+    api::{MediaContext, Permit, Scope},
     blobs::Blob,
     details,
     record::{DrawnWatermarks, ENCRYPTION_SEAL, WATERMARKS_SEAL, unreadable},

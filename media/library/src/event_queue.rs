@@ -4,7 +4,6 @@
 use std::time::Duration;
 
 use cluster_log::{Subscription, Update};
-use media_api::{Error, Scope};
 use proto::{error::ErrorCode, store::View, time::LogTime};
 use state_library::{
     library as rows,
@@ -12,7 +11,10 @@ use state_library::{
 };
 use tokio::time::{Instant, timeout_at};
 
-use crate::Library;
+use crate::{
+    Library,
+    api::{Error, Scope},
+};
 
 /// The events that one look reads. A full page without a wanted one moves the cursor by itself.
 const PAGE_EVENTS: usize = 64;

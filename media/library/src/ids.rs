@@ -1,11 +1,10 @@
 //! The id that a client's key stands for. Signed URLs name an asset by its id, so a key that is
 //! used again after a deletion gets another.
 
-use media_api::id::AssetIds;
 use proto::error::{ErrorCode, NodeError};
 use state_library::library as rows;
 
-use crate::Library;
+use crate::{Library, api::id::AssetIds};
 
 impl Library {
     /// The id of the asset that a key has created, or else the id for its next one.

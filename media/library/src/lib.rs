@@ -10,21 +10,25 @@
 //! `event_queue` events that consumers confirm; `ids` those that clients' keys stand for; [`blobs`]
 //! the bytes of assets in the store.
 
+pub mod api;
 pub mod blobs;
 mod categories;
 mod change;
 mod details;
 mod event_queue;
 mod ids;
+pub mod ingest;
+pub mod playback;
 mod record;
 mod rest;
 mod search;
 mod service;
+pub mod sources;
 mod statistics;
 mod versions;
 mod viewers;
 
-pub use media_subtitles::{CueList, EncodingHints, to_webvtt};
+pub use media_model::subtitles::{CueList, EncodingHints, to_webvtt};
 pub use state_library::library::{
     Plays, PublicationChange, RecordedEvent, RecordedStart, VIEWER_URL_AGE_MAX,
 };

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use media_api::Scope;
 use media_model::{
     asset::{Asset, AssetFile, AssetSource, AssetState, FileRole},
     encryption::Encryption,
@@ -16,7 +15,10 @@ use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, Serialize};
 use state_library::library as rows;
 
-use crate::versions::{self, Offer};
+use crate::{
+    api::Scope,
+    versions::{self, Offer},
+};
 
 /// The purpose for which an asset's encryption is sealed.
 pub(crate) const ENCRYPTION_SEAL: &str = "asset encryption";

@@ -15,13 +15,13 @@ use axum::{
     response::Response,
 };
 use futures_util::future::BoxFuture;
-use media_api::{MediaContext, Scope};
 use media_model::{
     FieldError,
     asset::{Asset, AssetState, NewAsset},
     encryption::Encryption,
 };
 use parking_lot::Mutex;
+use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError},
     store::View,
@@ -35,6 +35,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     AssetList, AssetRecord, Change, Search, StoredFile,
+    api::{MediaContext, Scope},
     blobs::Blobs,
     change,
     search::{

@@ -14,12 +14,13 @@
 
 use std::{collections::BTreeSet, fmt};
 
-use media_api::id;
 use media_model::{
     asset::{Asset, AssetFile, AssetSource, FileRole},
     info::MediaInfo,
     timeline::DURATION_ERROR_S_MAX,
 };
+
+use crate::api::id;
 
 /// How viewers get a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

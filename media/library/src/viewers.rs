@@ -3,7 +3,6 @@
 
 use std::collections::BTreeSet;
 
-use media_api::Scope;
 use media_model::asset::{Asset, AssetSource};
 use proto::{
     error::{ErrorCode, NodeError},
@@ -12,7 +11,7 @@ use proto::{
 };
 use state_library::library::{self as rows, LibraryCommand};
 
-use crate::Library;
+use crate::{Library, api::Scope};
 
 /// The reason in `stoa_library_refused_total`.
 const REFUSAL: &str = "revocations";

@@ -9,6 +9,7 @@ use std::{collections::BTreeMap, time::Duration};
 use cluster_log::LogClient;
 use live_core::failover::Source;
 use live_origin::{Hls, StreamRegistry};
+use platform_runtime::spawn;
 use proto::{id::StreamName, time::LogTime};
 use state_machine::jobs::Job;
 use tokio::time::{Instant, sleep};

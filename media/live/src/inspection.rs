@@ -3,9 +3,9 @@
 use std::{sync::Arc, time::Duration};
 
 use live_core::media::{Frame, Time, Unit, VideoConfig};
-use media_inspect::{Detector, Packet};
 use media_model::Fault;
 use media_sandbox::{Program, Workspace};
+use media_steps::inspect::{Detector, Packet};
 use parking_lot::Mutex;
 use proto::media::MediaKind;
 

@@ -15,6 +15,7 @@ mod input;
 mod inspection;
 pub mod recorded_assets;
 mod recording;
+pub mod renditions;
 pub mod rerun;
 mod review;
 mod service;

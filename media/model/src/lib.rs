@@ -28,6 +28,7 @@ pub mod publication;
 pub mod review;
 pub mod sources;
 pub mod step;
+pub mod subtitles;
 pub mod summary;
 pub mod task;
 pub mod timeline;

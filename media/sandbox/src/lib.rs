@@ -10,16 +10,16 @@
 //! confinement; [`faces`] the worker that this crate builds in.
 
 mod child;
+pub mod engines;
 pub mod faces;
 pub mod launcher;
+pub mod onnx;
 mod pressure;
 mod priority;
 mod program;
 mod report;
 mod sandbox;
 mod workspace;
-
-pub use media_engines::{Engine, Engines, Installed, Role};
 
 pub use self::{
     child::Child,
@@ -29,3 +29,4 @@ pub use self::{
     sandbox::{Sandbox, Settings},
     workspace::Workspace,
 };
+pub use crate::engines::{Engine, Engines, Installed, Role};

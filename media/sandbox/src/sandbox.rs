@@ -9,13 +9,15 @@ use std::{
     },
 };
 
-use media_engines::Engines;
 use media_model::{Fault, FaultKind};
+use platform_runtime::spawn;
 use tokio::{sync::watch, time::Interval};
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    ForwardedPackets, Workspace, launcher,
+    ForwardedPackets, Workspace,
+    engines::Engines,
+    launcher,
     pressure::{Pressure, WorkerAllowance},
 };
 

@@ -10,6 +10,7 @@ use std::{
 use media_model::{Fault, FaultKind};
 use media_sandbox::{Program, Workspace};
 use media_steps::StepWork;
+use platform_runtime::spawn;
 
 use crate::{
     silence::{self, Batch, FRAME_MS},

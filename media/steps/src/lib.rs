@@ -11,9 +11,11 @@
 mod check;
 mod export;
 mod input;
+pub mod inspect;
 mod number;
 mod plan;
 mod presets;
+pub mod review;
 mod step;
 mod work;
 

@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use cluster_log::Update;
 use futures_util::future::join_all;
-use media_api::{Exemption, Permit, id};
-use media_library::{AssetRecord, Change, StoredFile};
+use media_library::{
+    AssetRecord, Change, StoredFile,
+    api::{Exemption, Permit, id},
+};
 use media_model::{
     asset::{Asset, AssetSource, AssetState, FileRole},
     info::MediaInfo,

@@ -10,11 +10,11 @@ use cluster_log::{
     Update,
     jobs::{Attempt, AttemptEnd, Worker},
 };
-use conditions::{Condition, MINUTE};
 use futures_util::{StreamExt as _, stream::FuturesUnordered};
-use media_api::{Error, Scope, id};
+use media_library::api::{Error, Scope, id};
 use media_model::task::{CallbackFormat, TaskCallback};
-use platform_traces::Span;
+use platform_runtime::conditions::{Condition, MINUTE};
+use platform_telemetry::traces::Span;
 use proto::error::NodeError;
 use serde_json::{Value, json};
 use state_library::{

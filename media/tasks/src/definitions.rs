@@ -1,6 +1,6 @@
 //! What templates and orchestrations share: their rows, and their use in planning.
 
-use media_api::{Error, Scope, invalid};
+use media_library::api::{Error, Scope, invalid};
 use media_model::task::{Orchestration, Template, TemplateKind};
 use platform_auth::secret::Secrets;
 use proto::{

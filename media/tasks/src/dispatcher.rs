@@ -10,9 +10,12 @@ use std::{
 use bytes::Bytes;
 use cluster_log::{Subscription, Update};
 use cluster_mesh::Channel;
-use conditions::{Condition, MINUTE};
 use futures_util::future::join_all;
 use media_model::{Fault, task::WaitReason};
+use platform_runtime::{
+    conditions::{Condition, MINUTE},
+    spawn,
+};
 use proto::{error::NodeError, id::NodeId, store::View, time::LogTime};
 use state_library::{tasks as rows, tasks::TaskEvent};
 use state_machine::{application_table::ApplicationTable, applications::Applications};

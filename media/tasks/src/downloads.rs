@@ -2,9 +2,9 @@
 
 use std::{collections::VecDeque, path::PathBuf, sync::Arc};
 
+use media_library::sources::Outline;
 use media_model::{Fault, location::ObjectPath};
 use media_sandbox::{Sandbox, Workspace};
-use media_sources::Outline;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::OnceCell;
 use tokio_util::sync::CancellationToken;

@@ -22,6 +22,7 @@ mod dispatcher;
 mod downloads;
 mod export_paths;
 mod orchestrations;
+pub mod pages;
 mod publishing;
 mod refreshing;
 mod replacing;

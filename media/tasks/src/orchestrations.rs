@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use media_api::{Error, Scope, invalid};
+use media_library::api::{Error, Scope, invalid};
 use media_model::{
     FieldError, json,
     location::{MediaInput, MediaOutput, ObjectPath},

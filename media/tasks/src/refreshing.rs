@@ -8,8 +8,10 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use cluster_log::Update;
-use media_api::{Error, Exemption, Permit, Scope, id};
-use media_library::AssetRecord;
+use media_library::{
+    AssetRecord,
+    api::{Error, Exemption, Permit, Scope, id},
+};
 use media_model::{
     location::MediaInput,
     step::Step,

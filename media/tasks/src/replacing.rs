@@ -1,7 +1,9 @@
 //! The task by which a replacement gets what other tasks had made of the old video.
 
-use media_api::{Exemption, Permit};
-use media_library::AssetRecord;
+use media_library::{
+    AssetRecord,
+    api::{Exemption, Permit},
+};
 use media_model::{location::MediaInput, step::Step};
 use proto::error::{ErrorCode, NodeError};
 use state_library::tasks::NewTask;

@@ -3,8 +3,10 @@
 use std::{cmp::Reverse, time::Duration};
 
 use cluster_log::Update;
-use media_api::{Demand, Error, Exemption, Permit, Scope, invalid};
-use media_library::{Change, StoredFile};
+use media_library::{
+    Change, StoredFile,
+    api::{Demand, Error, Exemption, Permit, Scope, invalid},
+};
 use media_model::{
     Fault, FaultKind, FieldError,
     asset::AssetState,
@@ -62,7 +64,8 @@ pub struct TaskQuery {
 }
 
 impl Tasks {
-    /// Creates a task with an id from `media_api::id`. If it exists, it is returned, with `false`.
+    /// Creates a task with an id from `media_library::api::id`. If it exists, it is returned, with
+    /// `false`.
     ///
     /// # Errors
     /// The request is invalid, an input or output cannot be used, or the key's queue is full.

@@ -4,14 +4,12 @@ use std::sync::{Arc, OnceLock};
 
 use axum::extract::FromRef;
 use cluster_log::jobs::Runner;
-use media_api::MediaContext;
-use media_dubbing::Dubbing;
-use media_library::{Library, blobs::Blobs};
-use media_playback::Playback;
-use media_review::Classifier;
+use media_library::{
+    Library, api::MediaContext, blobs::Blobs, playback::Playback, sources::Sources,
+};
 use media_sandbox::Sandbox;
-use media_sources::Sources;
-use media_speech::Speech;
+use media_speech::{Speech, dubbing::Dubbing};
+use media_steps::review::Classifier;
 use parking_lot::Mutex;
 use proto::{error::NodeError, store::View};
 use serde::{Deserialize, Serialize};

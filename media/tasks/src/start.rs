@@ -3,7 +3,8 @@
 use std::{io, sync::Arc};
 
 use cluster_log::jobs::Runner;
-use media_api::MediaContext;
+use media_library::api::MediaContext;
+use platform_runtime::spawn;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{

@@ -1,8 +1,10 @@
 //! Tasks in the log: reading them, and changing them with all that follows.
 
 use cluster_log::SubmitError;
-use media_api::{Permit, Scope, id};
-use media_library::Change;
+use media_library::{
+    Change,
+    api::{Permit, Scope, id},
+};
 use media_model::{
     Fault, FaultKind,
     task::{NotifyWhen, Task, TaskCallback, TaskState},

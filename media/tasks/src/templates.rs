@@ -1,6 +1,6 @@
 //! Templates: the presets, and a library's own.
 
-use media_api::{Error, Scope, invalid};
+use media_library::api::{Error, Scope, invalid};
 use media_model::{
     json::{self, is_same_name},
     task::{NewTemplate, Template, TemplateKind},

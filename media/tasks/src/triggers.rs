@@ -6,14 +6,16 @@
 use std::time::Duration;
 
 use cluster_log::jobs::{Attempt, AttemptEnd, Worker};
-use conditions::Condition;
-use media_api::{Scope, id};
+use media_library::{
+    api::{Scope, id},
+    sources::Skipped,
+};
 use media_model::{
     Fault,
     location::{MediaInput, ObjectPath},
     task::{NewTask, Orchestration},
 };
-use media_sources::Skipped;
+use platform_runtime::conditions::Condition;
 use proto::{error::NodeError, store::View};
 use state_library::{
     tasks as rows,

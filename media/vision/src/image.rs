@@ -2,7 +2,7 @@
 
 use std::io;
 
-use media_onnx::{Failure, Model, Tensor};
+use media_sandbox::onnx::{Failure, Model, Tensor};
 
 /// What lies beyond the edges of a frame.
 const GREY: [f32; 3] = [128.0; 3];

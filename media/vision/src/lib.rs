@@ -12,9 +12,12 @@ pub mod objects;
 mod pipe;
 pub mod text;
 
-use media_engines::{Engine, Installed};
 use media_model::{Fault, FaultKind};
-use media_sandbox::{Program, Sandbox, launcher::BuiltIn};
+use media_sandbox::{
+    Program, Sandbox,
+    engines::{Engine, Installed},
+    launcher::BuiltIn,
+};
 
 use self::{faces::yunet, text::worker};
 

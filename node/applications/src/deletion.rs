@@ -19,9 +19,9 @@ use cluster_log::{
     LogClient, SubmitError,
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
-use conditions::Condition;
 use futures_util::{FutureExt as _, future::BoxFuture};
 use live_origin::record::Recordings;
+use platform_runtime::conditions::Condition;
 use proto::{
     application::ApplicationState,
     error::{ErrorCode, NodeError},

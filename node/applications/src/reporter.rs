@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use cluster_log::LogClient;
+use platform_runtime::spawn;
 use proto::id::StreamName;
 use state_machine::usage::{Tally, Usage, UsageCommand};
 use tokio::time::timeout;

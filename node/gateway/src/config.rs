@@ -5,7 +5,7 @@ use std::{fmt::Debug, sync::Arc, time::Duration};
 use cluster_http::{handoff::Handoff, rate_limit::Limits};
 pub use im_core::wire::pb::ConfigReload;
 use live_core::url_signing::Network;
-pub use live_routes::LiveConfig;
+pub use live_service::routes::LiveConfig;
 use platform_auth::{Keys, Reloadable};
 use proto::{error::NodeError, media::Codec, time::LogTime};
 use rooms_signal::node_api::{Reply, RoomPolicy};

@@ -10,7 +10,7 @@ use axum::{
     http::{StatusCode, header::CONTENT_LENGTH},
     response::Response,
 };
-use descriptors::SendTimeout;
+use platform_runtime::descriptors::SendTimeout;
 
 /// A shorter body fits into the client's receive window, whether it is read or not.
 const DOWNLOAD_BYTES_MIN: u64 = 16 << 10;

@@ -20,10 +20,14 @@ use cluster_http::{
     path_prefix,
     rate_limit::Limits,
 };
-use descriptors::{RequestClaim, SendTimeout, TimedSocket};
 use futures_util::{StreamExt as _, TryFutureExt as _, future::Either};
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use platform_runtime::{
+    descriptors,
+    descriptors::{RequestClaim, SendTimeout, TimedSocket},
+    spawn,
+};
 use socket2::SockRef;
 use tokio::{
     net::{TcpListener, TcpStream},

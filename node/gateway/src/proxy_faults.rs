@@ -13,10 +13,10 @@ use cluster_http::{
     client_address::{ClientAddress, address},
     handoff::Origin,
 };
-use conditions::Condition;
 use parking_lot::Mutex;
 use platform_auth::Keys;
 use platform_outbound::is_private;
+use platform_runtime::conditions::Condition;
 use tokio::time::Instant;
 
 /// A node that works in spite of its proxy must not pay for the finding with each request.

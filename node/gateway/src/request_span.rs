@@ -8,7 +8,7 @@ use axum::{
     middleware::{self, Next},
     response::Response,
 };
-use platform_traces::Span;
+use platform_telemetry::traces::Span;
 
 const TWIRP: &str = "/twirp/";
 /// Prefixes of the routes of the control plane. Media, pages, probes and scrapes have no spans.
@@ -17,7 +17,11 @@ const METHODS: [&str; 6] = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"];
 
 /// Traces the requests of `routes`; adds no layer while traces are off.
 pub(crate) fn layer(routes: Router) -> Router {
-    if platform_traces::is_enabled() { routes.layer(middleware::from_fn(trace)) } else { routes }
+    if platform_telemetry::traces::is_enabled() {
+        routes.layer(middleware::from_fn(trace))
+    } else {
+        routes
+    }
 }
 
 async fn trace(mut request: Request, next: Next) -> Response {

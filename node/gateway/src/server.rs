@@ -25,8 +25,7 @@ use cluster_mesh::Mesh;
 use cluster_operators::OperatorService;
 use futures_util::future::BoxFuture;
 use im_server::Chat;
-use rooms_agents::AgentService;
-use rooms_routes::SlideStore;
+use rooms_routes::{SlideStore, agent_workers::AgentService};
 use rooms_signal::node_api;
 use tokio::{net::TcpListener, time::timeout};
 use tower_http::cors::{AllowHeaders, Any, CorsLayer};
@@ -96,8 +95,10 @@ impl Gateway {
     /// Adds the slides of whiteboards, and the posters of streams, which are stored like them.
     #[must_use]
     pub fn with_slides(self, store: Arc<dyn SlideStore>) -> Self {
-        let posters =
-            live_routes::poster_endpoints(self.shared.live_api.clone(), Arc::clone(&store));
+        let posters = live_service::routes::poster_endpoints(
+            self.shared.live_api.clone(),
+            Arc::clone(&store),
+        );
         let slides = rooms_routes::slide_endpoints(self.shared.api.clone(), store);
         self.with_endpoints(slides).with_endpoints(posters)
     }

@@ -7,9 +7,11 @@ use cluster_http::Error;
 use cluster_log::Update;
 use futures_util::future::BoxFuture;
 use live_origin::registry::OwnedStreamTerms;
-use media_api::MediaContext;
+use media_library::{
+    api::MediaContext,
+    playback::{AssetShare, AssetShares},
+};
 use media_model::asset::{Asset, AssetSource};
-use media_playback::{AssetShare, AssetShares};
 use platform_auth::stream_keys;
 use proto::{error::NodeError, id::StreamName, store::View};
 use state_calls::owned_rooms::{

@@ -7,14 +7,14 @@ use cluster_http::{
     endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, PathParameters},
 };
 use im_server::rest::ChatCaller;
-use media_api::LibraryJson;
+use media_library::api::LibraryJson;
 use media_model::unit::Timestamp;
 use platform_auth::{
     Token,
     invite_link::{self, Role, VALID_S_DEFAULT},
     lineage::{AccountSource, Lineage},
 };
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,

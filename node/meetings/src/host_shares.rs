@@ -3,9 +3,8 @@
 //! Each host has a key of their own, which exists only while they are a host in that meeting. So
 //! whatever takes them out of the call also ends their URLs, and nothing needs to be stored.
 
-use media_api::MediaContext;
+use media_library::{api::MediaContext, playback::AssetShare};
 use media_model::asset::{Asset, AssetSource};
-use media_playback::AssetShare;
 use proto::{
     error::NodeError,
     id::{EgressId, Identity, RoomName},

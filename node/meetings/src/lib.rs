@@ -36,9 +36,7 @@ use cluster_http::{ApiState, Error, Provenance, endpoint::Endpoints, rate_limit:
 use cluster_log::LogClient;
 use im_server::Chat;
 use live_origin::{StreamRegistry, record::Recordings};
-use media_api::MediaContext;
-use media_library::Library;
-use media_playback::Playback;
+use media_library::{Library, api::MediaContext, playback::Playback};
 use platform_auth::Reloadable;
 use proto::error::ErrorCode;
 use serde::{Deserialize, Serialize};

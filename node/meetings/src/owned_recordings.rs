@@ -9,8 +9,7 @@ use cluster_http::{
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters, Right},
 };
 use im_server::rest::ChatCaller;
-use media_api::LibraryJson;
-use media_library::AssetRecord;
+use media_library::{AssetRecord, api::LibraryJson};
 use media_model::{
     asset::{AssetSource, AssetState},
     unit::Timestamp,

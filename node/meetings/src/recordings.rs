@@ -9,8 +9,10 @@ use cluster_http::{
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
 };
 use im_server::rest::ChatCaller;
-use media_api::{Scope, invalid};
-use media_library::{Search, Term};
+use media_library::{
+    Search, Term,
+    api::{Scope, invalid},
+};
 use media_model::{
     asset::{Asset, AssetSource, AssetState, PlaybackUrls},
     unit::Timestamp,

@@ -13,7 +13,7 @@ use cluster_http::{
     idempotency,
 };
 use im_server::rest::ChatCaller;
-use media_api::LibraryJson;
+use media_library::api::LibraryJson;
 use media_model::unit::Timestamp;
 use proto::{error::ErrorCode, id::RoomName, im::UserId, store::View};
 use rooms_routes::own_url;

@@ -5,8 +5,7 @@
 use std::ops::RangeInclusive;
 
 use cluster_http::Error;
-use media_api::invalid;
-use media_library::{AssetRecord, Change, Search, Term};
+use media_library::{AssetRecord, Change, Search, Term, api::invalid};
 use media_model::{asset::AssetSource, unit::Timestamp};
 use proto::{
     error::{ErrorCode, NodeError},

@@ -12,7 +12,7 @@ use cluster_http::{
     idempotency,
 };
 use im_server::rest::ChatCaller;
-use media_api::LibraryJson;
+use media_library::api::LibraryJson;
 use media_model::unit::Timestamp;
 use platform_auth::stream_keys;
 use proto::{error::ErrorCode, id::StreamName, ingress::StreamKey, store::View};

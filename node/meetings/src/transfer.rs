@@ -7,7 +7,7 @@ use cluster_http::{
 };
 use im_core::requests;
 use im_server::rest::ChatCaller;
-use media_api::LibraryJson;
+use media_library::api::LibraryJson;
 use proto::{
     error::ErrorCode,
     id::{RoomName, StreamName},

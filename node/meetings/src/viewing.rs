@@ -7,10 +7,8 @@ use cluster_http::{
 };
 use im_server::rest::ChatCaller;
 use live_core::url_signing;
-use media_api::LibraryJson;
-use media_library::AssetRecord;
+use media_library::{AssetRecord, api::LibraryJson, playback::AssetShare};
 use media_model::{asset::AssetState, unit::Timestamp};
-use media_playback::AssetShare;
 use proto::error::{ErrorCode, NodeError};
 use schemars::JsonSchema;
 use serde::Serialize;

@@ -6,7 +6,7 @@ use anyhow::{Context as _, anyhow, bail, ensure};
 use cluster_admin::say;
 use futures_util::future::join_all;
 use platform_auth::Token;
-use platform_logging::Escaped;
+use platform_telemetry::logging::Escaped;
 use reqwest::{
     Client, RequestBuilder, Response, StatusCode, Url,
     header::{self, HeaderMap},

@@ -3,7 +3,7 @@
 use std::{net::IpAddr, path::PathBuf};
 
 use anyhow::{Context as _, bail, ensure};
-use live_edge::{UplinkSettings, wire::NAME_BYTES_MAX};
+use live_origin::edge::{UplinkSettings, wire::NAME_BYTES_MAX};
 use serde::{Deserialize, Serialize};
 
 use super::{Config, Flags, changes::is_among};

@@ -9,7 +9,7 @@ use std::{
     net::{IpAddr, SocketAddr},
 };
 
-use conditions::Condition;
+use platform_runtime::conditions::Condition;
 
 use super::{Config, PORT_BASE};
 

@@ -78,7 +78,7 @@ pub(crate) struct Flags {
     #[arg(long)]
     pub(crate) bind: Option<IpAddr>,
     #[command(flatten)]
-    pub(crate) join: cluster_join::JoinFlags,
+    pub(crate) join: cluster_admin::join::JoinFlags,
     /// The system chooses the ports that follow from `port_base`, for nodes that share a process.
     #[arg(skip)]
     pub(crate) free_ports: bool,

@@ -133,7 +133,7 @@ impl Config {
         }
     }
 
-    pub(crate) fn engines(&self) -> media_engines::Engines {
+    pub(crate) fn engines(&self) -> media_sandbox::engines::Engines {
         self.library_settings().engines()
     }
 

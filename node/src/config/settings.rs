@@ -9,9 +9,9 @@ use std::{
 };
 
 use applications::Keyring;
+use im_notify::sms::SecretText;
 use live_core::url_signing::Network;
 use live_origin::record::S3;
-use notify_sms::SecretText;
 use proto::{level::Level, unit::Bitrate};
 use serde::{Deserialize, Serialize};
 use sfu_shard::api::Timeouts;
@@ -87,18 +87,18 @@ pub(crate) struct Config {
     pub(crate) chat: Chat,
     /// [Push notifications](../chat/push.md) for users who are away. Give all nodes the same
     /// section.
-    pub(crate) push: notify_push::Config,
+    pub(crate) push: im_notify::push::Config,
     /// [Callbacks](../chat/callbacks.md) from chat to your back end. Give all nodes the same
     /// section: a node without it asks nobody.
-    pub(crate) callbacks: notify_callbacks::Config,
+    pub(crate) callbacks: im_notify::callbacks::Config,
     /// The [files](../chat/files.md) that users send in chat.
-    pub(crate) files: im_files::Config,
+    pub(crate) files: im_server::files::Config,
     /// How a cluster [keeps copies](../operating/storage.md) of chat's files, assets and
     /// recordings.
     pub(crate) storage: cluster_store::Config,
     /// [SMS](../chat/sms.md). Give all nodes the same section. Prices and budgets share one unit
     /// of your choice.
-    pub(crate) sms: notify_sms::Config,
+    pub(crate) sms: im_notify::sms::Config,
     /// The [media library](../library/assets.md).
     pub(crate) library: crate::library::LibraryConfig,
     /// The workers that [process media](../library/processing.md) on this node.
@@ -122,7 +122,7 @@ pub(crate) struct Config {
     pub(crate) webhook: Webhook,
     /// How the node takes part in a [cluster](../operating/cluster.md). A single node needs none
     /// of these keys.
-    pub(crate) cluster: cluster_join::Settings,
+    pub(crate) cluster: cluster_admin::join::Settings,
     /// [Operators](../operating/operators.md) sign in to the console, and an audit log records who
     /// did what. Give all nodes the same section.
     pub(crate) operators: cluster_operators::OperatorsConfig,
@@ -134,7 +134,7 @@ pub(crate) struct Config {
     /// What the node logs.
     pub(crate) log: Log,
     /// The export of [traces](../operating/monitoring.md) to an OpenTelemetry collector.
-    pub(crate) otlp: platform_traces::Config,
+    pub(crate) otlp: platform_telemetry::traces::Config,
     /// The longest time, in seconds, that a stopping node waits for its participants to leave or
     /// to move to another node. In development mode it does not wait.
     pub(crate) drain_s: u64,
@@ -515,11 +515,11 @@ impl Default for Config {
             turn: sfu_turn::Config::default(),
             room: Room::default(),
             chat: Chat::default(),
-            push: notify_push::Config::default(),
-            callbacks: notify_callbacks::Config::default(),
-            files: im_files::Config::default(),
+            push: im_notify::push::Config::default(),
+            callbacks: im_notify::callbacks::Config::default(),
+            files: im_server::files::Config::default(),
             storage: cluster_store::Config::default(),
-            sms: notify_sms::Config::default(),
+            sms: im_notify::sms::Config::default(),
             library: crate::library::LibraryConfig::default(),
             media: crate::library::MediaConfig::default(),
             live: Live::default(),
@@ -529,7 +529,7 @@ impl Default for Config {
             history: super::history::History::default(),
             meetings: meetings::MeetingsConfig::default(),
             webhook: Webhook::default(),
-            cluster: cluster_join::Settings::default(),
+            cluster: cluster_admin::join::Settings::default(),
             level_max: Level::MAX,
             defects: Vec::new(),
             program: String::new(),
@@ -541,7 +541,7 @@ impl Default for Config {
             limit: Limit::default(),
             timeouts: TimeoutsConfig::default(),
             log: Log::default(),
-            otlp: platform_traces::Config::default(),
+            otlp: platform_telemetry::traces::Config::default(),
             drain_s: 60,
         }
     }

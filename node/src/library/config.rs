@@ -8,8 +8,8 @@ use std::{
 
 use anyhow::ensure;
 use applications::{ConfiguredKeys, Keyring, LinkPurpose, SealingSecret};
-use media_api::{Access, AssetLinkKeys};
-use media_engines::Engines;
+use media_library::api::{Access, AssetLinkKeys};
+use media_sandbox::engines::Engines;
 use platform_auth::secret::{Secret, Secrets};
 use serde::{Deserialize, Serialize};
 
@@ -39,15 +39,15 @@ pub(crate) struct LibraryConfig {
     /// Where the library keeps its files.
     pub(crate) storage: media_library::blobs::Config,
     /// Limits of [uploads](../library/uploads.md) and of files that the node fetches.
-    pub(crate) ingest: media_ingest::Config,
+    pub(crate) ingest: media_library::ingest::Config,
     /// The URLs, folders and buckets that [tasks](../library/tasks.md) work with.
-    pub(crate) sources: media_sources::Config,
+    pub(crate) sources: media_library::sources::Config,
     /// Recordings of live streams as assets.
     pub(crate) recordings: media_live::recorded_assets::Config,
     /// The mirror moves videos from an old server into the library when they are first asked for.
-    pub(crate) mirror: media_ingest::mirror::Config,
+    pub(crate) mirror: media_library::ingest::mirror::Config,
     /// Who may [play](../library/playback.md) assets, and how they are cut into segments.
-    pub(crate) play: media_playback::Config,
+    pub(crate) play: media_library::playback::Config,
 }
 
 /// The section `[media]`.
@@ -75,13 +75,13 @@ pub(crate) struct MediaConfig {
     /// The language model for translations and [summaries](../library/summaries.md).
     pub(crate) language: media_speech::LanguageConfig,
     /// Speech synthesis for [dubbing](../library/dubbing.md).
-    pub(crate) voice: media_dubbing::Config,
+    pub(crate) voice: media_speech::dubbing::Config,
     /// The [recording of web pages](../library/page-recording.md).
-    pub(crate) pages: media_pages::Config,
+    pub(crate) pages: media_tasks::pages::Config,
     /// Smaller [renditions](../streaming/renditions.md) of live streams.
-    pub(crate) renditions: media_renditions::Config,
+    pub(crate) renditions: media_live::renditions::Config,
     /// The classifier that [reviews](../library/review.md) videos and streams.
-    pub(crate) review: media_review::Config,
+    pub(crate) review: media_steps::review::Config,
     /// The live streams that are [reviewed](../streaming/review.md) without a request.
     pub(crate) stream_review: media_live::StreamReviewConfig,
 }
@@ -197,11 +197,11 @@ impl Default for LibraryConfig {
             private_networks: false,
             keep_original: true,
             storage: media_library::blobs::Config::default(),
-            ingest: media_ingest::Config::default(),
-            sources: media_sources::Config::default(),
+            ingest: media_library::ingest::Config::default(),
+            sources: media_library::sources::Config::default(),
             recordings: media_live::recorded_assets::Config::default(),
-            mirror: media_ingest::mirror::Config::default(),
-            play: media_playback::Config::default(),
+            mirror: media_library::ingest::mirror::Config::default(),
+            play: media_library::playback::Config::default(),
         }
     }
 }
@@ -223,10 +223,10 @@ impl Default for MediaConfig {
             tasks: media_tasks::Config::default(),
             speech: media_speech::Config::default(),
             language: media_speech::LanguageConfig::default(),
-            voice: media_dubbing::Config::default(),
-            pages: media_pages::Config::default(),
-            renditions: media_renditions::Config::default(),
-            review: media_review::Config::default(),
+            voice: media_speech::dubbing::Config::default(),
+            pages: media_tasks::pages::Config::default(),
+            renditions: media_live::renditions::Config::default(),
+            review: media_steps::review::Config::default(),
             stream_review: media_live::StreamReviewConfig::default(),
         }
     }

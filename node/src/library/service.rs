@@ -18,25 +18,25 @@ use cluster_mesh::Mesh;
 use cluster_store::Store;
 use futures_util::future::BoxFuture;
 use im_server::Chat;
-use live_routes::LiveApi;
-use live_service::LiveService;
-use media_api::{Endpoints, MediaContext};
+use live_service::{LiveService, routes::LiveApi};
 use media_compat::{Compat, Css, Vod};
-use media_ingest::{Ingest, mirror::Mirror};
-use media_library::{Library, blobs::Blobs};
+use media_library::{
+    Library,
+    api::{Endpoints, MediaContext},
+    blobs::Blobs,
+    ingest::{Ingest, mirror::Mirror},
+    playback::Playback,
+    sources::Sources,
+};
 use media_live::{
     Audience, LiveTasks, Reactions, StreamReviews, failover::Failovers,
-    recorded_assets::RecordedAssets, rerun::Reruns,
+    recorded_assets::RecordedAssets, renditions::Renditions, rerun::Reruns,
 };
 use media_model::location::ObjectPath;
-use media_pages::Pages;
-use media_playback::Playback;
-use media_renditions::Renditions;
-use media_review::Classifier;
 use media_sandbox::Sandbox;
-use media_sources::Sources;
 use media_speech::Speech;
-use media_tasks::Tasks;
+use media_steps::review::Classifier;
+use media_tasks::{Tasks, pages::Pages};
 use platform_auth::{Keys, Reloadable};
 use proto::im::live_chat::LiveChatId;
 use rooms_signal::web_egress::WebEgresses;
@@ -145,7 +145,7 @@ impl MediaService {
             playback: playback.clone(),
             sandbox: sandbox.clone(),
             speech: speech.clone(),
-            dubbing: media_dubbing::Dubbing::new(&media.voice),
+            dubbing: media_speech::dubbing::Dubbing::new(&media.voice),
             classifier: classifier.clone(),
             keep_original: config.keep_original,
         };
@@ -165,7 +165,7 @@ impl MediaService {
         };
         let live_tasks = LiveTasks::start(&media.stream_review, &context, live, parts)?;
         let failovers = Failovers::start(&context, live.registry(), &live.hls(), sandbox, &library);
-        let parts = media_pages::Parts {
+        let parts = media_tasks::pages::Parts {
             registry: live.registry(),
             egress_guard: live.egress_guard(),
             sandbox: sandbox.clone(),
@@ -340,7 +340,7 @@ fn mirror_routes(
     vod: &Vod,
     sources: &Sources,
 ) -> Router {
-    let parts = media_ingest::mirror::Parts {
+    let parts = media_library::ingest::mirror::Parts {
         library: vod.library.clone(),
         ingest: vod.ingest.clone(),
         playback: vod.playback.clone(),

@@ -6,6 +6,7 @@ use live_origin::{
     srt::{self, SrtServer},
 };
 use live_service::LiveService;
+use platform_runtime::spawn;
 use tokio::net::TcpListener;
 
 use crate::config::Config;

@@ -4,7 +4,9 @@ use std::path::Path;
 
 use anyhow::{Context as _, ensure};
 use cluster_admin::say;
-use media_engines::{Catalog, Engine, Event, Installer, Model, ModelChoice, Report, Sources};
+use media_sandbox::engines::{
+    Catalog, Engine, Event, Installer, Model, ModelChoice, Report, Sources,
+};
 
 use super::{Order, progress::Progress, self_test::SelfTest};
 use crate::config::Config;
@@ -14,7 +16,7 @@ pub(super) async fn install(config: &Config, order: &Order, is_tested: bool) -> 
     let engines = order.engines()?;
     let sources = order.sources(config)?;
     let catalog = Catalog::built_in();
-    let platform = media_engines::platform();
+    let platform = media_sandbox::engines::platform();
     let progress = Progress::default();
     let report = |event: Event<'_>| progress.show(event);
 
@@ -67,7 +69,7 @@ pub(super) async fn download(
     let engines = order.engines()?;
     let sources = order.sources(config)?;
     let catalog = Catalog::built_in();
-    let machine = media_engines::platform();
+    let machine = media_sandbox::engines::platform();
     let platform = platform.unwrap_or_else(|| catalog.platform_of_downloads(&machine));
     let progress = Progress::default();
     let report = |event: Event<'_>| progress.show(event);
@@ -93,7 +95,7 @@ pub(super) async fn remove(config: &Config, engines: &[Engine]) -> anyhow::Resul
     let folder = config.engines();
     ensure!(folder.folder().is_dir(), "there is no folder {}", folder.folder().display());
     let catalog = Catalog::built_in();
-    let platform = media_engines::platform();
+    let platform = media_sandbox::engines::platform();
     let progress = Progress::default();
     let report = |event: Event<'_>| progress.show(event);
 

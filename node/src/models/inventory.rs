@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::bail;
 use cluster_admin::say;
-use media_engines::{
+use media_sandbox::engines::{
     CONDA_FORGE, Catalog, Engine, Engines, Model, Origin, PYPI_FILES, Pin, Runtime, megabytes,
 };
 
@@ -17,7 +17,7 @@ pub(super) fn list(config: &Config) -> anyhow::Result<()> {
     say(&format!("engines in {}", engines.folder().display()))?;
 
     for engine in Engine::ALL {
-        let runtime = catalog.runtime(engine, &media_engines::platform());
+        let runtime = catalog.runtime(engine, &media_sandbox::engines::platform());
         let state = match (engines.find(engine), &runtime) {
             (Ok(installed), _) => format!("installed with the model {}", installed.model),
             (Err(fault), _) if engines.has(engine) => fault.message,
@@ -41,7 +41,7 @@ pub(super) fn list(config: &Config) -> anyhow::Result<()> {
 /// the platform has only its models, which the operator's own program can use.
 pub(super) fn list_files(config: &Config, platform: Option<&str>) -> anyhow::Result<()> {
     let catalog = Catalog::built_in();
-    let machine = media_engines::platform();
+    let machine = media_sandbox::engines::platform();
     let platform = platform.unwrap_or_else(|| catalog.platform_of_downloads(&machine));
     let source = config.media.speech.source.base();
 

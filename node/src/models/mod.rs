@@ -15,7 +15,7 @@ use std::path::PathBuf;
 
 use anyhow::ensure;
 use clap::{Args, Subcommand};
-use media_engines::{CONDA_FORGE, Catalog, Engine, ModelChoice, PYPI_FILES, Sources};
+use media_sandbox::engines::{CONDA_FORGE, Catalog, Engine, ModelChoice, PYPI_FILES, Sources};
 
 pub(crate) use self::status::{look_for_ffmpeg, print_status, probe};
 use crate::{config::Config, runtime};

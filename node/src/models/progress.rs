@@ -6,8 +6,8 @@ use std::{
     sync::atomic::{AtomicU64, Ordering},
 };
 
-use media_engines::{Event, Pin, megabytes};
-use platform_logging::Escaped;
+use media_sandbox::engines::{Event, Pin, megabytes};
+use platform_telemetry::logging::Escaped;
 
 /// A log gets a line whenever so much more of a file has come.
 const LOG_STEP_BYTES: u64 = 50_000_000;

@@ -3,9 +3,11 @@
 use std::{fs, path::PathBuf, time::Duration};
 
 use anyhow::{Context as _, anyhow};
-use media_engines::{Engine, Role, Staged};
 use media_model::Fault;
-use media_sandbox::{ForwardedPackets, Program, Sandbox, Workspace};
+use media_sandbox::{
+    ForwardedPackets, Program, Sandbox, Workspace,
+    engines::{Engine, Role, Staged},
+};
 use tokio_util::sync::CancellationToken;
 
 use crate::{config::Config, library::LAUNCHER};
@@ -68,7 +70,7 @@ fn program(staged: &Staged, workspace: &Workspace) -> Result<Program, Fault> {
         (Engine::Translation, _) => {
             return media_speech::translation_self_test(installed, workspace);
         }
-        (Engine::Voice, _) => return media_dubbing::self_test(installed),
+        (Engine::Voice, _) => return media_speech::dubbing::self_test(installed),
         (Engine::Speech, Some(weights)) => {
             fs::write(workspace.path(SILENCE), [WAV_HEADER, &vec![0; SILENCE_BYTES]].concat())?;
             let brief = "--audio-ctx 128 --beam-size 1 --best-of 1 --no-fallback --no-gpu";

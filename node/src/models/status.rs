@@ -6,9 +6,11 @@ use std::{
 };
 
 use cluster_admin::{EngineStatus, EnginesProbe, say};
-use conditions::Condition;
-use media_engines::{Catalog, Engine, Engines};
-use media_sandbox::Sandbox;
+use media_sandbox::{
+    Sandbox,
+    engines::{Catalog, Engine, Engines},
+};
+use platform_runtime::conditions::Condition;
 
 use crate::{
     config::Config,
@@ -156,7 +158,7 @@ fn ffmpeg() -> State {
 }
 
 fn missing(engine: Engine) -> State {
-    match Catalog::built_in().runtime(engine, &media_engines::platform()) {
+    match Catalog::built_in().runtime(engine, &media_sandbox::engines::platform()) {
         Ok(_) => {
             State::Missing(format!("for {}, run `stoa models install {engine}`", engine.purpose()))
         }

@@ -9,8 +9,10 @@ use std::{
 
 use anyhow::Context as _;
 use axum::{Router, routing::get};
-use cluster_admin::{Admin, FAULT_KINDS, MetricsProbe, Process};
-use cluster_health::verdict::{FindingCounts, Vitals, count_findings};
+use cluster_admin::{
+    Admin, FAULT_KINDS, MetricsProbe, Process,
+    health::verdict::{FindingCounts, Vitals, count_findings},
+};
 use cluster_mesh::Peers;
 use cluster_raft::{Status, WRITE_BOUNDS_US};
 use live_origin::StreamRegistry;

@@ -18,6 +18,6 @@ pub(crate) use self::{
 /// # Errors
 /// The log filter cannot be read, or telemetry was started already.
 pub(crate) fn start(settings: &crate::config::Log) -> anyhow::Result<()> {
-    platform_logging::start(&settings.filter()?.directives, settings.json)?;
+    platform_telemetry::logging::start(&settings.filter()?.directives, settings.json)?;
     metrics::install_recorder()
 }

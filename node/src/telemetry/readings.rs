@@ -1,6 +1,6 @@
 //! What the line of health and the day of figures take from a scrape.
 
-use cluster_health::{
+use cluster_admin::health::{
     figures::{Counters, Gauges, Reading},
     verdict::{Certificate, Disk, Vitals},
 };

@@ -2,8 +2,8 @@
 
 use std::{collections::VecDeque, time::Duration};
 
-use conditions::Condition;
 use parking_lot::Mutex;
+use platform_runtime::conditions::Condition;
 use tokio::time::Instant;
 
 use super::exposition::Exposition;
@@ -156,7 +156,7 @@ fn look_at_gauges(scrape: &Exposition) {
 mod tests {
     use std::sync::Arc;
 
-    use conditions::Board;
+    use platform_runtime::{conditions, conditions::Board};
 
     use super::{Exposition, STRETCH_MIN, Symptoms};
 

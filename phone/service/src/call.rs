@@ -20,6 +20,7 @@ use phone_core::{
     rtp::Keystroke,
     sdp::{MasterKey, Negotiator},
 };
+use platform_runtime::spawn;
 use proto::id::{Identity, RoomName};
 use sfu_shard::api::TapBurst;
 use state_calls::agents::{Outcome, Status};

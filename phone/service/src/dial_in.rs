@@ -9,7 +9,7 @@ use cluster_http::{
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
 };
 use livekit_protocol::{self as lk, sip_dispatch_rule::Rule};
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, RoomName},

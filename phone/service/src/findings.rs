@@ -6,8 +6,8 @@
 use std::collections::HashMap;
 
 use cluster_http::Error;
-use conditions::{Condition, MINUTE};
 use parking_lot::Mutex;
+use platform_runtime::conditions::{Condition, MINUTE};
 use proto::{error::ErrorCode, room::LeaveReason};
 use state_telephony::{
     sip_calls::{SipCallCommand, SipCalls},

@@ -50,7 +50,7 @@ use proto::{
     grant::{Grant, ParticipantKind},
     room::{Participant, RoomSettings},
 };
-use rooms_agents::livekit::dispatch_spec;
+use rooms_routes::agent_workers::livekit::dispatch_spec;
 use rooms_signal::livekit::convert;
 use state_calls::{
     admissions::{AdmissionAction, AdmissionCommand, Admissions},

@@ -2,12 +2,12 @@
 
 use std::{sync::Arc, time::Duration};
 
-use conditions::{Condition, MINUTE};
 use phone_core::{
     address::Uri,
     digest::Credentials,
     registration::{Registration, RegistrationOutput},
 };
+use platform_runtime::conditions::{Condition, MINUTE};
 use tokio::{
     sync::watch,
     time::{Instant, interval_at, sleep, sleep_until, timeout},

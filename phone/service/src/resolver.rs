@@ -24,6 +24,7 @@ use phone_core::{
     srv::{SrvQuery, SrvRecord, SrvResponse, in_order_to_try},
 };
 use platform_outbound::ResolveError;
+use platform_runtime::spawn;
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::{TcpStream, UdpSocket},

@@ -7,10 +7,10 @@
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use cluster_http::{Error, Provenance};
-use conditions::Condition;
 use futures_util::future::BoxFuture;
 use livekit_protocol as pb;
 use platform_auth::KeyGrant;
+use platform_runtime::conditions::Condition;
 use prost::Message as _;
 use proto::id::RoomName;
 use state_telephony::trunks::SipEntry;

@@ -20,6 +20,7 @@ use phone_core::{
 };
 use platform_auth::{Reloadable, secret::Secret};
 use platform_outbound::is_private;
+use platform_runtime::spawn;
 use proto::error::{ErrorCode, NodeError};
 use rooms_control::{IngressRequest, TapRequest};
 use rooms_routes::RoomsApi;

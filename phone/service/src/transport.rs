@@ -15,6 +15,7 @@ use phone_core::{
     flow::{Flow, Listener, Transport},
     message::{MESSAGE_BYTES_MAX, Malformed, Message},
 };
+use platform_runtime::{descriptors, spawn};
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::{TcpListener, TcpStream, UdpSocket},

@@ -15,6 +15,7 @@ use live_core::{
     worker_protocol,
 };
 use parking_lot::Mutex;
+use platform_runtime::spawn;
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
     process::{Child, ChildStderr, ChildStdin, ChildStdout},
@@ -92,7 +93,7 @@ impl Workers {
     }
 
     fn start(&self) -> io::Result<Worker> {
-        let mut command = platform_worker::mixer_command(&self.program);
+        let mut command = platform_runtime::worker::mixer_command(&self.program);
         let child = command.arg("phone").stdin(Stdio::piped()).spawn()?;
         let (input, queue) = mpsc::channel(INPUT_MAX);
         let worker = Worker { input, calls: Arc::default(), kill: CancellationToken::new() };

@@ -10,6 +10,7 @@ use std::{
 use aws_lc_rs::digest::{Context, SHA256};
 use bytes::{Bytes, BytesMut};
 use futures_util::{Stream, TryStreamExt as _, stream};
+use platform_runtime::spawn;
 use tokio::{
     fs::{self, File},
     io::{AsyncReadExt as _, AsyncSeekExt as _, AsyncWriteExt as _},

@@ -10,8 +10,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use conditions::Condition;
 use parking_lot::Mutex;
+use platform_runtime::conditions::Condition;
 use rustix::{
     fs::Mode,
     process::{geteuid, umask},

@@ -55,6 +55,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 
 use cluster_log::{LogClient, Subscription};
 use platform_auth::Reloadable;
+use platform_runtime::spawn;
 use proto::{
     id::{Identity, NodeId, ParticipantSid, PeerId, RoomName, ShardId, TrackKey, TrackSid},
     media::{Codec, ConnectionQuality, Mid},

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use conditions::Condition;
+use platform_runtime::conditions::Condition;
 
 /// A client that leaves sooner has not waited for its connection. LiveKit's SDKs wait 15 s.
 const TRIED_FOR_MIN: Duration = Duration::from_secs(8);
@@ -53,6 +53,8 @@ impl Reachability {
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
+
+    use platform_runtime::conditions;
 
     use super::*;
 

@@ -5,10 +5,11 @@ use cluster_http::{
     ApiState, Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints},
 };
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{id::RoomName, time::LogTime};
-use rooms_agents::{AgentService, WaitReason, Worker};
 use state_calls::agents::{Dispatch, Job, Outcome, Presence, Status, WorkerSocket};
+
+use crate::agent_workers::{AgentService, WaitReason, Worker};
 
 /// Most jobs in one response.
 const JOBS_MAX: usize = 1_000;

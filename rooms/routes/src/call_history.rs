@@ -7,7 +7,7 @@ use cluster_http::{
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
     rest::query_of,
 };
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{
     error::ErrorCode,
     id::{Identity, RoomName},

@@ -9,6 +9,7 @@
 //! jobs; `board` whiteboards; `call_history`; `notes` pinned notes; `polls`; `private_messages`.
 
 mod admissions;
+pub mod agent_workers;
 mod agents;
 mod api;
 mod board;
@@ -19,7 +20,6 @@ mod polls;
 mod private_messages;
 
 use cluster_http::{ApiState, endpoint::Endpoints};
-use rooms_agents::AgentService;
 
 pub use self::{
     admissions::{AccountKnock, knock_as_account, require_host, sign_link},
@@ -27,6 +27,7 @@ pub use self::{
     board::slides::{SlideStore, slide_endpoints},
     own_url::own_url,
 };
+use crate::agent_workers::AgentService;
 
 /// Adds the endpoints of one capability.
 type Capability = fn(Endpoints<RoomsApi>) -> Endpoints<RoomsApi>;

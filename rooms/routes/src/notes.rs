@@ -5,7 +5,7 @@ use cluster_http::{
     ApiState, Error,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
 };
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::RoomName};
 use state_calls::notes::{self, Note, NoteAction, NoteCommand, Notes};
 

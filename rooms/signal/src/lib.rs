@@ -16,3 +16,4 @@ pub mod node_api;
 pub mod open_rooms;
 pub mod streams;
 pub mod web_egress;
+pub mod whip;

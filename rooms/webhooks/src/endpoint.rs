@@ -4,9 +4,9 @@ use std::{collections::BTreeMap, time::Duration};
 
 use aws_lc_rs::digest::{SHA256, digest};
 use cluster_log::LogClient;
-use conditions::{Condition, MINUTE};
 use platform_auth::{Keys, Reloadable, SignError};
 use platform_outbound::LazyClient;
+use platform_runtime::conditions::{Condition, MINUTE};
 use proto::{id::ApplicationName, time::LogTime};
 use reqwest::{
     ClientBuilder, RequestBuilder, StatusCode, Url,
@@ -392,7 +392,7 @@ async fn answer_to(
     owner: Option<ApplicationName>,
 ) -> Answer {
     let application = owner.as_ref().map(ApplicationName::as_str);
-    let mut span = platform_traces::Span::client("webhook");
+    let mut span = platform_telemetry::traces::Span::client("webhook");
     span.set("stoa.webhook.event", event);
     let response = span.send(request).await;
     report(application, url, &response);

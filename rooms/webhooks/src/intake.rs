@@ -8,7 +8,7 @@
 use std::{collections::VecDeque, ops::ControlFlow, sync::Arc, time::Duration};
 
 use cluster_log::{LogClient, Subscription, Update, jobs::Runner};
-use conditions::{Condition, MINUTE};
+use platform_runtime::conditions::{Condition, MINUTE};
 use state_machine::outbox::{
     self, Ack, Entry, Outbox, OutboxCommand, OutboxEvent, ReceiverId, Webhook,
 };

@@ -27,6 +27,7 @@ use std::{sync::Arc, time::Duration};
 
 use cluster_log::LogClient;
 use platform_auth::Keys;
+use platform_runtime::spawn;
 use proto::{
     id::StreamName,
     recorded_file::RecordedFile,

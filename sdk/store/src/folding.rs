@@ -1,7 +1,7 @@
-//! The column in which search looks. Its rules are the server's, in `state-folding`.
+//! The column in which search looks. Its rules are the server's, in `proto`.
 
+use proto::folding::{VERSION, searchable, without_marks};
 use sdk_core::{model::Content, pb};
-use state_folding::{VERSION, searchable, without_marks};
 
 use crate::{
     Store, StoreError,

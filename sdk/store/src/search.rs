@@ -1,8 +1,8 @@
 //! Search in the stored messages.
 
+use proto::folding::terms_of;
 use rusqlite::{params_from_iter, types::Value};
 use sdk_core::model::Message;
-use state_folding::terms_of;
 
 use crate::{
     Store, StoreError,

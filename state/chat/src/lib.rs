@@ -141,13 +141,13 @@ mod tx;
 
 use alloc::vec::Vec;
 
+pub use proto::folding::{VERSION as FOLDING_VERSION, folded, without_marks};
 use proto::{
     im::{ChatAction, ChatCommand, ChatEvent, ChatReply, CommandOutput, Reject, account::Settings},
     level::Level,
     store::{Batch, View},
     time::LogTime,
 };
-pub use state_folding::{VERSION as FOLDING_VERSION, folded, without_marks};
 
 use crate::{actor::VerifiedActor, message::SendTiming, tx::Tx};
 pub use crate::{

@@ -5,6 +5,9 @@
 #![no_std]
 extern crate alloc;
 
+pub mod audit_log;
 pub mod backups;
 pub mod certificates;
 pub mod joins;
+pub mod objects;
+pub mod operators;

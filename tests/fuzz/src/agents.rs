@@ -1,7 +1,7 @@
 //! Fuzz target for the frames of agent workers.
 
 use proto::room::model::NAME_BYTES_MAX;
-use rooms_agents::{
+use rooms_routes::agent_workers::{
     Report,
     livekit::{Encoding, Incoming, decode},
 };

@@ -5,8 +5,8 @@ use rooms_signal::livekit::captions::CaptionReader;
 
 /// A back end's answer to a before-callback.
 pub fn answer(data: &[u8]) {
-    let _ = notify_callbacks::Answer::parse(data);
-    let _ = notify_callbacks::Answer::parse_for_stream(Action::Play, data);
+    let _ = im_notify::callbacks::Answer::parse(data);
+    let _ = im_notify::callbacks::Answer::parse_for_stream(Action::Play, data);
 }
 
 /// An agent's data packets, each behind one byte of length. A correction is a final caption with

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use notify_carriers::{CallbackRequest, Carrier, CarrierConfig, Protocol, Report};
+use im_notify::carriers::{CallbackRequest, Carrier, CarrierConfig, Protocol, Report};
 
 const SECRET: &str = "0123456789abcdef";
 

@@ -1,6 +1,6 @@
 //! What the servers of DASH sources send: manifests, and indexes of segments.
 
-use media_sources::{Addressing, indexed_segments, read_manifest};
+use media_library::sources::{Addressing, indexed_segments, read_manifest};
 
 /// An MPD, and a `sidx` box.
 ///

@@ -1,11 +1,14 @@
 //! Fuzz target for what an edge and its upstream send each other.
 
 use live_core::gop_cache::GopCache;
-use live_edge::{
-    splicer::Splicer,
-    wire::{LinkMessage, Question, Report, StreamMessage, read_report},
+use live_origin::{
+    StreamRegistry,
+    edge::{
+        splicer::Splicer,
+        wire::{LinkMessage, Question, Report, StreamMessage, read_report},
+    },
+    registry::Config,
 };
-use live_origin::{StreamRegistry, registry::Config};
 use proto::time::Instant;
 
 /// A byte that chooses the kind of connection, and then its messages.

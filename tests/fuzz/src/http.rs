@@ -2,13 +2,15 @@
 
 use platform_auth::Keys;
 use proto::media::{Codec, MediaKind};
-use rooms_signal::livekit::{
-    join_params::{Attempt, decode_join_request},
-    sdp::{parse_candidate, sending},
-};
-use rooms_whip::{
-    offer::{ice_of, parse_offer, restarted},
-    sdpfrag::parse_fragment,
+use rooms_signal::{
+    livekit::{
+        join_params::{Attempt, decode_join_request},
+        sdp::{parse_candidate, sending},
+    },
+    whip::{
+        offer::{ice_of, parse_offer, restarted},
+        sdpfrag::parse_fragment,
+    },
 };
 use sfu_shard::sdp::{self, Credentials, Edit, Outbound};
 

@@ -1,10 +1,10 @@
 //! What an inspection reads: its workers' output, playlists and transport streams.
 
-use media_inspect::{Detector, HlsSource, ProbeReader, Score, Tracks, lacks_delimiters};
 use media_model::{
     info::{AudioStream, VideoStream},
     inspection::Inspect,
 };
+use media_steps::inspect::{Detector, HlsSource, ProbeReader, Score, Tracks, lacks_delimiters};
 
 /// Lines of `ffmpeg`'s log, of `ffprobe`'s listing and of a playlist; the packets of MPEG-TS.
 pub fn inspection_log(bytes: &[u8]) {

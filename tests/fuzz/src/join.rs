@@ -1,6 +1,6 @@
 //! Fuzz target for joining a cluster: tokens, addresses and the messages of both sides.
 
-use cluster_join::{
+use cluster_admin::join::{
     Token, parse_address, parse_ttl,
     protocol::{Applicant, Request, Response, decode, encode},
 };

@@ -1,6 +1,6 @@
 //! Paths of requests to the mirror of an old server.
 
-use media_ingest::mirror::MirrorPath;
+use media_library::ingest::mirror::MirrorPath;
 
 /// What follows `/mirror/`.
 ///

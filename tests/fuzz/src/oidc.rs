@@ -1,6 +1,6 @@
 //! Fuzz target for what an identity provider sends.
 
-use platform_oidc::{Expected, verify_id_token};
+use platform_http::oidc::{Expected, verify_id_token};
 
 const EXPECTED: Expected<'static> = Expected {
     issuer: "https://id.example.org",

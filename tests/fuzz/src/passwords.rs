@@ -1,6 +1,6 @@
 //! Password hashes that back ends import.
 
-use platform_password::PasswordHash;
+use platform_http::password::PasswordHash;
 use proto::im::limit::CREDENTIAL_BYTES_MAX;
 
 /// A hash of any scheme. One that is accepted fits its row.

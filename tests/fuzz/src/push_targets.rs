@@ -1,6 +1,6 @@
 //! Fuzz target for the push targets that clients register.
 
-use notify_providers::{Kind, Registration, Target};
+use im_notify::providers::{Kind, Registration, Target};
 
 /// The first byte chooses the kind, and the lines are the fields. What is accepted is accepted
 /// again as it is stored, and a refusal or hint never panics.

@@ -1,6 +1,6 @@
 //! Answers of the classifier that reviews snapshots.
 
-use media_review::{LABELS_MAX, read_answer};
+use media_steps::review::{LABELS_MAX, read_answer};
 
 /// The body of an answer.
 ///

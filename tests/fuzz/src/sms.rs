@@ -1,6 +1,6 @@
 //! What people and back ends type: phone numbers, templates and their parameters.
 
-use notify_sms::PhoneNumber;
+use im_notify::sms::PhoneNumber;
 
 /// A number, a template and parameters, one on each line.
 pub fn texts(data: &[u8]) {
@@ -10,5 +10,5 @@ pub fn texts(data: &[u8]) {
         assert!(number.e164().len() <= 16, "{number:?} is longer than E.164 allows");
     }
     let template = lines.next().unwrap_or_default();
-    let _ = notify_sms::render(&template, &lines.collect::<Vec<_>>());
+    let _ = im_notify::sms::render(&template, &lines.collect::<Vec<_>>());
 }

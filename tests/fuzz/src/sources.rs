@@ -1,6 +1,6 @@
 //! What the servers of HLS sources send: segments of fragmented MP4.
 
-use media_sources::AudioJoiner;
+use media_library::sources::AudioJoiner;
 
 /// An initialization segment with fragments, as both the video and the audio.
 pub fn renditions(data: &[u8]) {

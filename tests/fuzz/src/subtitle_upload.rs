@@ -1,7 +1,7 @@
 //! Subtitle files that callers upload: WebVTT, SRT, ASS and TTML, in any encoding, and lists of
 //! chapters.
 
-use media_subtitles::{CueList, EncodingHints, to_chapters, to_webvtt};
+use media_model::subtitles::{CueList, EncodingHints, to_chapters, to_webvtt};
 
 /// What is accepted is WebVTT that is accepted again.
 ///

@@ -25,7 +25,7 @@ const READ_BY_CRATES: &[(&str, &str)] = &[
     ("docs/reference/errors.md", "proto"),
     ("docs/reference/keys.md", "stoa"),
     ("docs/reference/levels.md", "proto"),
-    ("tests/harness/push/decrypt.mjs", "notify-providers"),
+    ("tests/harness/push/decrypt.mjs", "im-notify"),
     ("web/im/src/", "sdk-simulation"),
     ("web/im/tests/simulated/", "sdk-simulation"),
 ];
@@ -47,7 +47,7 @@ const LONG_RUNS: &[(&str, &[&str])] = &[
             "media/sandbox/src/launcher.rs",
         ],
     ),
-    ("the step models", &["media/engines/", "tests/models/"]),
+    ("the step models", &["media/sandbox/src/engines/", "tests/models/"]),
     ("the step swift", &["sdk/bindgen/", "sdk/ffi/", "sdk/swift/", "tests/swift/"]),
     (
         "the step upgrade",
@@ -206,7 +206,8 @@ impl Selection {
             }
         }
 
-        let is_web = starts_with_any(path, &["web/", BUILT_PAGES, "node/manual/bundle/", "proto/schema/"]);
+        let is_web =
+            starts_with_any(path, &["web/", BUILT_PAGES, "node/manual/bundle/", "proto/schema/"]);
         if is_web {
             note(&mut self.steps, "web", path);
         }

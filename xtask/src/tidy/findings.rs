@@ -34,7 +34,7 @@ const SUBJECTS: [&str; 12] = [
 const LASTING_WORDS: [&str; 5] = ["retry", "again", "keeps", "yet", "until"];
 /// The mixer is a process of its own, whose lines the node passes on.
 const MIXER: &str = "live/mixer/";
-const TROUBLES: &str = "cluster/health/src/verdict/finding.rs";
+const TROUBLES: &str = "cluster/admin/src/health/verdict/finding.rs";
 const REFERENCE: &str = "docs/reference/operating.md";
 
 /// Warnings that are not classified, links that lead nowhere, and findings that the manual lacks.
@@ -182,7 +182,7 @@ mod tests {
         let file = |path: &str, text: &str| File { path: path.into(), text: Some(text.into()) };
         check(&[
             file("notify/sms/src/down.rs", DECLARATION),
-            file("im/sms/src/lib.rs", code),
+            file("im/notify/src/sms/mod.rs", code),
             file(REFERENCE, "## Health findings\n`down`"),
         ])
     }

@@ -10,7 +10,7 @@ pub(crate) const FOLDER: &str = "state/";
 pub(crate) const BUDGETS: &[(&str, usize)] = &[
     // The core, and the rules below it, which nearly every service needs.
     ("state/chat", 50),
-    ("state/folding", 55),
+    ("proto/src/folding", 55),
     ("state/machine", 47),
     ("state/rooms", 49),
     // What chat's services and storage share.
@@ -20,8 +20,8 @@ pub(crate) const BUDGETS: &[(&str, usize)] = &[
     ("state/chat-services", 18),
     ("state/cluster", 18),
     ("state/library", 19),
-    ("state/operators", 18),
-    ("state/storage", 18),
+    ("state/cluster", 18),
+    ("state/cluster", 18),
     ("state/streams", 21),
     ("state/telephony", 18),
     // Itself and the program. Whatever else linked it would be recompiled with every domain.

@@ -248,9 +248,12 @@ fn a_task_that_the_node_starts_by_tokio_itself_is_reported() {
     assert_eq!(reported("gateway/src/a.rs", direct), 2);
     assert_eq!(reported("gateway/src/a.rs", "spawn::task(run());\n"), 0);
     assert_eq!(reported("gateway/src/a.rs", &format!("\n#[cfg(test)]\nmod tests {{{direct}")), 0);
-    for path in
-        ["node/gateway/src/tests.rs", "sfu/turn/src/a.rs", "platform/spawn/src/lib.rs", "chaos/src/a.rs"]
-    {
+    for path in [
+        "node/gateway/src/tests.rs",
+        "sfu/turn/src/a.rs",
+        "platform/runtime/src/spawn.rs",
+        "chaos/src/a.rs",
+    ] {
         assert_eq!(reported(path, direct), 0, "{path}");
     }
 }

@@ -14,9 +14,9 @@ use std::{
 use age::{DecryptError, Decryptor, Encryptor, x25519};
 use anyhow::{Context as _, anyhow, ensure};
 use axum::body::Bytes;
-use background::PacedWriter;
 use futures_util::{Stream, TryStreamExt as _};
 use platform_files::Hashed;
+use platform_runtime::background::PacedWriter;
 
 const COMPRESSED: &str = ".zst";
 const ENCRYPTED: &str = ".zst.age";

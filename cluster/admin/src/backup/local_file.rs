@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use background::ScratchFile;
+use platform_runtime::{background, background::ScratchFile};
 
 /// Enough to free tens of gigabytes in steps.
 const FREED_WITHIN: Duration = Duration::from_mins(1);

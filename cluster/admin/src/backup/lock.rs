@@ -16,6 +16,7 @@ use anyhow::{Context as _, bail, ensure};
 use axum::body::Bytes;
 use parking_lot::Mutex;
 use platform_files::{Bucket, Listed, disk};
+use platform_runtime::spawn;
 use proto::time::LogTime;
 use tokio::task::JoinHandle;
 

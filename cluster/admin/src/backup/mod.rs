@@ -48,7 +48,7 @@ mod writer;
 
 use std::io::Write as _;
 
-use platform_logging::Escaped;
+use platform_telemetry::logging::Escaped;
 
 pub use self::{
     check::check,

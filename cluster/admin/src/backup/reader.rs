@@ -9,6 +9,7 @@ use std::{
 use anyhow::Context as _;
 use cluster_store::{Part, PartName, copy_path};
 use platform_files::Hashed;
+use platform_runtime::{background, spawn};
 
 use super::{
     encoding::{Checksum, Encoding, Identities, is_wrong_key},

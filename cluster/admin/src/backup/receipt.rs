@@ -9,6 +9,7 @@
 use std::io::{self, Read as _};
 
 use anyhow::{Context as _, bail};
+use platform_runtime::spawn;
 use state_cluster::backups::{self, BackupMark};
 
 use super::{catalog::Catalog, location::Location, position::Position, rows::Rows, warn};

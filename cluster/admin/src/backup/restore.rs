@@ -14,11 +14,11 @@ use anyhow::{Context as _, bail, ensure};
 use cluster_raft::{Member, StartError};
 use cluster_store::{Part, Settings, VolumeSettings, copy_path, own_folder};
 use platform_files::{Bucket, Creation, Ownership, Presence, disk};
+use platform_runtime::spawn;
 use proto::id::NodeId;
 use state_chat_effects::callbacks;
-use state_cluster::backups;
+use state_cluster::{backups, objects::Collection};
 use state_machine::{Registry, State, blobs::Place};
-use state_storage::objects::Collection;
 
 use super::{
     contents::{Contents, Source, introduce, read_rows_only},

@@ -9,9 +9,9 @@ use std::{
 };
 
 use anyhow::{Context as _, ensure};
-use background::PacedWriter;
+use platform_runtime::background::PacedWriter;
 use reqwest::Method;
-use state_storage::objects::{self, Collection, Object, Part, PartName};
+use state_cluster::objects::{self, Collection, Object, Part, PartName};
 
 use super::{encoding::Encoding, local_file::LocalFile, position::Position, reader::SharedFile};
 use crate::{

@@ -8,8 +8,9 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use cluster_health::figures::{History, Sample};
 use cluster_raft::{DataFault, ScrubReport};
+
+use crate::health::figures::{History, Sample};
 
 /// After this many new lines, the file is written anew without what has been folded or dropped.
 const APPENDED_MAX: usize = 360;

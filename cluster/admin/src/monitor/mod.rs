@@ -9,19 +9,26 @@ use std::{
     time::Duration,
 };
 
-use cluster_health::{
-    figures::{History, Reading, SAMPLE_S, Sample, Series, Window},
-    verdict::Vitals,
-};
 use cluster_raft::{ClusterHandle, ScrubReport};
-use conditions::{Condition, MINUTE};
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
+use platform_runtime::{
+    conditions::{Condition, MINUTE},
+    spawn,
+};
 use tokio::time::{Instant, sleep};
 
 use self::file::FiguresFile;
-use crate::{NodeFiles, Process, notices_of_parts, survey::LatestFindings};
+use crate::{
+    NodeFiles, Process,
+    health::{
+        figures::{History, Reading, SAMPLE_S, Sample, Series, Window},
+        verdict::Vitals,
+    },
+    notices_of_parts,
+    survey::LatestFindings,
+};
 
 const SAMPLE_MS: u64 = SAMPLE_S * 1_000;
 /// A shorter time would make a high rate of a single event.

@@ -14,10 +14,10 @@ use std::{
     time::Duration,
 };
 
-use cluster_health::verdict::{Fault, Vitals};
 use cluster_mesh::Mesh;
 use cluster_raft::ClusterHandle;
 use futures_util::future::BoxFuture;
+use platform_runtime::spawn;
 use proto::error::NodeError;
 use tokio::{
     sync::{Semaphore, watch},
@@ -29,6 +29,7 @@ pub use self::rpc::{round_trips_between, site_report_of};
 use crate::{
     build_info::BuildInfo,
     faults::NodeFaults,
+    health::verdict::{Fault, Vitals},
     model::{EngineStatus, ProcessStatus, Supervisor},
     monitor::Monitor,
     site::{Site, SiteReport},

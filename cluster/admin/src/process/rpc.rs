@@ -4,10 +4,6 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use cluster_health::{
-    figures::{Series, Window},
-    verdict::{Fault, Vitals},
-};
 use cluster_mesh::{Channel, Mesh, NodeStream};
 use futures_util::{StreamExt as _, future::join_all, stream};
 use proto::id::NodeId;
@@ -16,6 +12,10 @@ use tokio::time::timeout;
 
 use super::Process;
 use crate::{
+    health::{
+        figures::{Series, Window},
+        verdict::{Fault, Vitals},
+    },
     model::ProcessStatus,
     site::SiteReport,
     upkeep::model::{UpkeepRefusal, UpkeepRun, UpkeepStatus, UpkeepTask},

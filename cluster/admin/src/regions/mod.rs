@@ -21,6 +21,7 @@ use cluster_http::{
 };
 use cluster_raft::ClusterHandle;
 use futures_util::future::join_all;
+use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
+use platform_runtime::spawn;
 use proto::id::NodeId;
 use tokio::{sync::Mutex, task::JoinError, time::Instant};
 

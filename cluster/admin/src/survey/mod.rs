@@ -12,11 +12,11 @@ use std::{
     time::Duration,
 };
 
-use cluster_health::verdict::{Facts, FindingCounts, Member, Objects, Verdict, count_findings};
 use cluster_mesh::Transport as _;
 use cluster_raft::{Hello, Role, Status};
 use futures_util::future::join_all;
 use parking_lot::Mutex;
+use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
@@ -25,7 +25,10 @@ use state_cluster::joins;
 use tokio::time::{Instant, timeout, timeout_at};
 
 pub use self::notices::notices_of_parts;
-use crate::Admin;
+use crate::{
+    Admin,
+    health::verdict::{Facts, FindingCounts, Member, Objects, Verdict, count_findings},
+};
 
 /// A frozen node delays each step of the count, and the verdict is most needed then.
 pub(crate) const COUNTED_WITHIN: Duration = Duration::from_secs(3);

@@ -3,13 +3,12 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
-use cluster_health::verdict::Notice;
 use cluster_raft::{Role, Status};
-use conditions::Condition;
+use platform_runtime::{conditions, conditions::Condition};
 use proto::{error::NodeError, id::NodeId};
 
 use super::{Hellos, Learners};
-use crate::{Admin, output::listed};
+use crate::{Admin, health::verdict::Notice, output::listed};
 
 /// For nightly backups, of which one may be late.
 const BACKUP_HOURS_MAX: u64 = 36;

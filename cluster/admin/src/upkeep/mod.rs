@@ -25,6 +25,7 @@ use cluster_log::LogClient;
 use cluster_raft::{ClusterHandle, DataFault, ReclaimStep, ScrubReport};
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
+use platform_runtime::spawn;
 use proto::time::LogTime;
 use tokio::sync::mpsc;
 

@@ -2,10 +2,11 @@
 
 use std::fmt;
 
-use cluster_health::verdict::Fault;
 use proto::time::LogTime;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+use crate::health::verdict::Fault;
 
 /// What a node can be asked to do with its files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

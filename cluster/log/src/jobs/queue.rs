@@ -8,6 +8,7 @@ use std::{
 };
 
 use futures_util::future::join_all;
+use platform_runtime::spawn;
 use proto::error::{ErrorCode, NodeError, Retry};
 use state_machine::{
     endings::Provenance,

@@ -8,6 +8,7 @@ use std::{
 };
 
 use futures_util::{FutureExt as _, future::BoxFuture};
+use platform_runtime::spawn;
 use proto::error::{ErrorCode, NodeError};
 use state_machine::jobs::{
     AttemptReport, Job, JobAction, JobCommand, JobId, JobKind, Jobs, Leased as _,
@@ -336,7 +337,7 @@ async fn attempt_and_report(
     log: LogClient,
 ) {
     // The work is outside the span's scope: an attempt may propose for weeks.
-    let mut span = platform_traces::Span::root("job");
+    let mut span = platform_telemetry::traces::Span::root("job");
     span.set("stoa.job.kind", kind);
     span.set_number("stoa.job.epoch", epoch);
     let ended = AssertUnwindSafe(work).catch_unwind().await;

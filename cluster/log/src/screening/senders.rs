@@ -8,6 +8,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
+use platform_runtime::spawn;
 use proto::error::{ErrorCode, NodeError, Retry};
 use tokio::time::Instant;
 

@@ -15,6 +15,7 @@ use std::{
 };
 
 use futures_util::{StreamExt as _, stream::FuturesUnordered};
+use platform_runtime::spawn;
 use proto::id::NodeId;
 use quinn::{Endpoint, Incoming};
 use tokio::{

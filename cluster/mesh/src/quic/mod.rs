@@ -24,6 +24,7 @@ use std::{
 
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
+use platform_runtime::spawn;
 use proto::{cluster::ClusterId, id::NodeId, level::Level};
 use quinn::{ClientConfig, Connection, ConnectionError, Endpoint, ReadExactError, VarInt};
 use tokio::{

@@ -10,7 +10,7 @@ mod rest;
 
 use cluster_http::{Caller, rest::AuditedUser};
 use platform_auth::KeyGrant;
-use state_operators::{
+use state_cluster::{
     audit_log::{ActorKind, AuditActor},
     operators::Operator,
 };

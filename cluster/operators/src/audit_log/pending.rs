@@ -13,7 +13,7 @@ use cluster_http::{
     rest::{AuditedUser, BodyCopy, Decision, pairs},
 };
 use parking_lot::Mutex;
-use state_operators::audit_log::{ActorKind, AuditActor, AuditEntry};
+use state_cluster::audit_log::{ActorKind, AuditActor, AuditEntry};
 
 use super::{AuditRecorder, Author, decisions};
 

@@ -12,8 +12,9 @@ use std::{
 use cluster_http::rate_limit::RequestLimits;
 use cluster_log::LogClient;
 use parking_lot::Mutex;
+use platform_runtime::spawn;
 use proto::id::NodeId;
-use state_operators::audit_log::{
+use state_cluster::audit_log::{
     ActorKind, AuditActor, AuditCommand, AuditEntry, AuditLog, AuditOutcome, AuditPosition,
     AuditShare,
 };

@@ -6,9 +6,9 @@ use cluster_http::{
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, Unread},
     rest::query_of,
 };
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::time::LogTime;
-use state_operators::audit_log::{
+use state_cluster::audit_log::{
     self, ActorKind, AuditEntry, AuditFilter, AuditOutcome, AuditPosition, AuditedApplication,
 };
 

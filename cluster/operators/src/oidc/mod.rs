@@ -1,4 +1,4 @@
-//! The roles of those who sign in at the identity provider. `platform-oidc` has the protocol.
+//! The roles of those who sign in at the identity provider. `platform-http` has the protocol.
 //!
 //! Codemap: `person` the name and role that claims give; `roles` what a changed configuration takes
 //! away.

@@ -1,8 +1,8 @@
 //! The name and the role that follow from a provider's claims.
 
 use cluster_http::Error;
-use platform_oidc::{Claims, Identity, Redeemed, names_address};
-use state_operators::operators::{Credential, ProviderClaims, Role};
+use platform_http::oidc::{Claims, Identity, Redeemed, names_address};
+use state_cluster::operators::{Credential, ProviderClaims, Role};
 
 use crate::config::OidcConfig;
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use cluster_http::Error;
 use proto::{error::ErrorCode, store::View};
-use state_operators::operators::{
+use state_cluster::operators::{
     self, Credential, Operator, OperatorCommand, Operators, ProviderClaims, Role,
 };
 

@@ -1,8 +1,8 @@
 //! Tests of the names and roles that claims give.
 
-use platform_oidc::Claims;
+use platform_http::oidc::Claims;
 use serde_json::{Value, json};
-use state_operators::operators::Role;
+use state_cluster::operators::Role;
 
 use super::person::person;
 use crate::config::{OidcConfig, RoleMembers};

@@ -2,6 +2,8 @@
 
 use std::{io, path::Path};
 
+use platform_runtime::background;
+
 use crate::{
     copy_writer::{left_by_copy, spare_bytes},
     file::disk_space,

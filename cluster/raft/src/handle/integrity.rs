@@ -2,6 +2,7 @@
 
 use std::{net::SocketAddr, sync::Arc};
 
+use platform_runtime::spawn;
 use proto::cluster::ClusterIdentity;
 use tokio::sync::mpsc;
 

@@ -13,6 +13,7 @@ use std::{
 
 use bytes::Bytes;
 use cluster_mesh::{Mesh, QuicTransport, RpcClient, Service};
+use platform_runtime::spawn;
 use proto::{id::NodeId, store::View, time::LogTime};
 use tokio::{
     sync::{Mutex, mpsc, oneshot, watch},

@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use cluster_mesh::{LinkConflict, Mesh, Service};
 use futures_util::future::join_all;
 use openraft::async_runtime::watch::WatchReceiver;
+use platform_runtime::spawn;
 use proto::id::NodeId;
 
 use crate::{

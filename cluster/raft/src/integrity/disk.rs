@@ -2,8 +2,8 @@
 
 use std::{sync::Arc, time::Duration};
 
-use conditions::Condition;
 use openraft::async_runtime::watch::WatchReceiver;
+use platform_runtime::conditions::Condition;
 use tokio::time::sleep;
 
 use super::upkeep::Upkeep;

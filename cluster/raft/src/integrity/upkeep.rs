@@ -10,6 +10,7 @@ use std::{
 };
 
 use openraft::async_runtime::watch::WatchReceiver;
+use platform_runtime::{background, spawn};
 use proto::id::NodeId;
 use tokio::{
     sync::{Mutex, watch},

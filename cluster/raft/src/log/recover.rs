@@ -2,6 +2,8 @@
 
 use std::{collections::VecDeque, fs, path::Path, sync::Arc};
 
+use platform_runtime::background;
+
 use super::{
     LogError, Options, Vote,
     index::{Index, SegmentIndex},

@@ -9,6 +9,7 @@ use std::{
 };
 
 use bytes::Bytes;
+use platform_runtime::background;
 use proto::cluster::ClusterId;
 use serde::{Deserialize, Serialize};
 

@@ -4,6 +4,7 @@
 use std::{io, os::unix::fs::FileExt, path::PathBuf, sync::Arc};
 
 use bytes::Bytes;
+use platform_runtime::background;
 use proto::cluster::ClusterId;
 use tokio::sync::mpsc;
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use conditions::Condition;
+use platform_runtime::conditions::Condition;
 
 use super::belief::{Belief, JUMP_HELD_MS, Jump, JumpOutcome};
 

@@ -6,6 +6,7 @@ use openraft::{
     EntryPayload, LogState, OptionalSend, RaftLogReader,
     storage::{IOFlushed, RaftLogStorage},
 };
+use platform_runtime::spawn;
 use tokio::sync::oneshot;
 
 use super::types::{

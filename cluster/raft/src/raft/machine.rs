@@ -52,6 +52,7 @@ use openraft::{
     vote::leader_id_adv::LeaderId,
 };
 use parking_lot::Mutex;
+use platform_runtime::background;
 use proto::{
     cluster::ClusterIdentity,
     id::NodeId,

@@ -26,6 +26,7 @@ use openraft::{
     type_config::alias::WatchReceiverOf,
 };
 use parking_lot::Mutex;
+use platform_runtime::spawn;
 use tokio::{
     fs::File,
     io::AsyncReadExt,

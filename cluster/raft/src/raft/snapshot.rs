@@ -10,6 +10,7 @@ use std::{
 
 use openraft::{RaftSnapshotBuilder, Snapshot};
 use parking_lot::Mutex;
+use platform_runtime::{background, spawn};
 use proto::{
     cluster::{ClusterId, ClusterIdentity},
     level::Level,

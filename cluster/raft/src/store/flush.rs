@@ -8,6 +8,7 @@ use std::{
 };
 
 use parking_lot::MutexGuard;
+use platform_runtime::background;
 
 use super::{
     Disk, Store, StoreError, WRITE_ROWS,

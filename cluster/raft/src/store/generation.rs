@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use background::PacedWriter;
+use platform_runtime::background::PacedWriter;
 use proto::level::Level;
 use serde::de::DeserializeOwned;
 

@@ -13,8 +13,8 @@ use std::{
     vec,
 };
 
-use background::{PacedWriter, ScratchFile};
 use parking_lot::Mutex;
+use platform_runtime::background::{PacedWriter, ScratchFile};
 use proto::level::Level;
 
 use super::{

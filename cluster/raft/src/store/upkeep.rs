@@ -2,6 +2,8 @@
 
 use std::{io, sync::Arc, time::Duration};
 
+use platform_runtime::background;
+
 use super::{
     Disk, Store, StoreError,
     generation::{QUARANTINE_DIR, generation_path, set_current},

@@ -11,10 +11,10 @@ mod readiness;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use cluster_mesh::{Mesh, Peers};
-use conditions::Condition;
 use futures_util::future::join_all;
 use openraft::ReadPolicy;
 use parking_lot::Mutex;
+use platform_runtime::{conditions::Condition, spawn};
 use proto::{
     id::NodeId,
     level::{Level, Rule},

@@ -7,8 +7,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use background::FREE_STEP_BYTES;
 use cluster_raft::{Config, Start, describe, log};
+use platform_runtime::{background, background::FREE_STEP_BYTES};
 use tokio::{
     sync::{mpsc, oneshot},
     time::timeout,

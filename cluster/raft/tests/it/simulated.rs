@@ -7,6 +7,7 @@ use cluster_mesh::{
 };
 use cluster_raft::{Config, DataFault, LinkConfig, Role, Start, TimeSource};
 use futures_util::future::BoxFuture;
+use platform_runtime::conditions;
 use proto::{id::NodeId, time::LogTime};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt, duplex},

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use proto::id::NodeId;
+use state_cluster::objects::Object;
 use state_machine::blobs::Place;
-use state_storage::objects::Object;
 
 use crate::regions::RegionMap;
 
@@ -102,7 +102,7 @@ impl ClusterView {
     pub(crate) fn targets(&self, seed: u8, except: &[NodeId]) -> Vec<NodeId> {
         let reachable = self.reachable.iter().copied();
         let eligible = reachable.filter(|node| self.stays(*node) && !except.contains(node));
-        let mut targets = storage_peers::others(eligible, self.own, seed);
+        let mut targets = crate::peer_protocol::others(eligible, self.own, seed);
         self.prefer_other_regions(&mut targets, &[except, &[self.own]].concat());
         targets
     }
@@ -163,7 +163,7 @@ impl ClusterView {
     /// others may have it.
     pub(crate) fn sources(&self, object: &Object) -> Vec<NodeId> {
         let reachable = self.reachable.iter().copied();
-        let mut nodes = storage_peers::others(reachable, self.own, object.id.shard());
+        let mut nodes = crate::peer_protocol::others(reachable, self.own, object.id.shard());
         nodes.sort_by_key(|node| !object.nodes().contains(node));
         nodes
     }

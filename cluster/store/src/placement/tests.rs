@@ -1,6 +1,6 @@
 //! Tests of the rules, as node 1 of the members 1 to 4 applies them.
 
-use state_storage::objects::{Collection, ObjectId};
+use state_cluster::objects::{Collection, ObjectId};
 
 use super::*;
 

@@ -7,7 +7,7 @@ use std::{
 };
 
 use proto::id::NodeId;
-use state_storage::objects::Collection;
+use state_cluster::objects::Collection;
 use tokio::time::Instant;
 
 use crate::{NodeReport, census::Amount, placement::ClusterView};

@@ -1,6 +1,6 @@
 //! Tests of what node 4 waits for. It has replaced node 1, and reaches the nodes 2 and 3.
 
-use state_storage::objects::Collection;
+use state_cluster::objects::Collection;
 
 use super::*;
 use crate::{census::Amount, placement::ClusterView, regions::RegionMap};

@@ -7,7 +7,7 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use state_storage::objects::ObjectId;
+use state_cluster::objects::ObjectId;
 use tokio::{sync::Notify, time::Instant};
 
 /// Objects that wait for a check of their own. With more, all are swept.

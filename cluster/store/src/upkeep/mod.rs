@@ -13,9 +13,10 @@ mod trash;
 use std::{sync::Arc, time::Duration};
 
 use cluster_log::{Subscription, Update};
+use platform_runtime::spawn;
 use state_chat_effects::files;
+use state_cluster::objects::{self, ObjectId, Record};
 use state_machine::{Domain, blobs};
-use state_storage::objects::{self, ObjectId, Record};
 
 pub(crate) use self::{agenda::Agenda, scrub::ScrubProgress};
 use crate::{Store, Volume, census, placement::Repair, regions, stamps};

@@ -10,8 +10,8 @@ use std::{
 };
 
 use platform_files::disk;
+use state_cluster::objects::{self, Object, ObjectId, Record};
 use state_machine::erasure_table;
-use state_storage::objects::{self, Object, ObjectId, Record};
 use tokio::fs;
 
 use super::trash;

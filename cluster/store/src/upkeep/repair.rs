@@ -4,9 +4,9 @@ use std::{io, sync::Arc};
 
 use proto::{error::NodeError, id::NodeId};
 use state_chat_effects::files;
+use state_cluster::objects::{self, Collection, Object, ObjectId, Objects, Record};
 use state_library::library::OwnerSearch;
 use state_machine::blobs;
-use state_storage::objects::{self, Collection, Object, ObjectId, Objects, Record};
 
 use crate::{
     Operation, PAGE_ROWS, Volume,

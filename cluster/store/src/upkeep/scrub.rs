@@ -36,12 +36,13 @@ use std::{io, path::Path, sync::Arc, time::Duration};
 
 use parking_lot::Mutex;
 use platform_files::disk;
+use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-use state_storage::objects::{self, Collection, Object, ObjectId, Record};
+use state_cluster::objects::{self, Collection, Object, ObjectId, Record};
 use tokio::{
     fs,
     sync::Notify,

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, future::ready, io, pin::pin, sync::Arc, time::D
 
 use futures_util::{StreamExt as _, stream};
 use proto::backoff::Backoff;
-use state_storage::objects::{self, ObjectId, Record};
+use state_cluster::objects::{self, ObjectId, Record};
 use tokio::time::{Instant, sleep};
 
 use super::{

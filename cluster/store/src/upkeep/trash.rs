@@ -5,8 +5,8 @@ use std::{collections::BTreeSet, io, time::Duration};
 use futures_util::future::join_all;
 use proto::error::NodeError;
 use state_chat_effects::files;
+use state_cluster::objects::{self, Collection, ObjectId};
 use state_machine::blobs;
-use state_storage::objects::{self, Collection, ObjectId};
 use tokio::time::{Instant, sleep};
 
 use super::TICK;

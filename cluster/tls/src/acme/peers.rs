@@ -6,6 +6,7 @@ use anyhow::Result;
 use cluster_log::LogClient;
 use cluster_mesh::{Channel, Mesh, NodeStream};
 use futures_util::{StreamExt as _, stream::FuturesUnordered};
+use platform_runtime::spawn;
 use proto::id::NodeId;
 use rcgen::{KeyPair, PKCS_ECDSA_P256_SHA256};
 use serde::{Deserialize, Serialize};

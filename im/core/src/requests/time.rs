@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use cluster_http::Error;
-pub use platform_protojson::time::timestamp;
+pub use platform_http::protojson::time::timestamp;
 use proto::time::LogTime;
 
 /// Clocks may differ by so much.

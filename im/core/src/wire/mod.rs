@@ -19,7 +19,7 @@ mod json;
 mod tests;
 
 pub use cluster_http::error::FieldError;
-pub use platform_protojson::normalise;
+pub use platform_http::protojson::normalise;
 /// Types generated from the schema.
 pub use proto_schema as pb;
 

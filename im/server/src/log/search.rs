@@ -5,6 +5,7 @@ use std::{cell::Cell, sync::Arc, time::Duration};
 use cluster_log::LogClient;
 use im_core::node_api::RequestError;
 use im_search::Index;
+use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
     im::{Answer, UserId, query::Search},

@@ -2,7 +2,7 @@
 
 use std::{fmt, time::Duration};
 
-use platform_oidc::{Identity, Registration, names_person, secure_url};
+use platform_http::oidc::{Identity, Registration, names_person, secure_url};
 use serde::{Deserialize, Serialize};
 
 /// Thirty days: a phone whose login has ended gets no pushes until its owner logs in again.

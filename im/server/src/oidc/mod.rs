@@ -1,6 +1,6 @@
 //! Logins of accounts at the organisation's OpenID provider.
 //!
-//! `platform-oidc` has the protocol, and `state_chat_services::oidc_bindings` the rows. The result
+//! `platform-http` has the protocol, and `state_chat_services::oidc_bindings` the rows. The result
 //! is an ordinary login, but it ends after `session_h`, or when the provider refuses the person
 //! or has long stopped confirming them.
 //!
@@ -17,7 +17,8 @@ use std::{sync::Arc, time::Duration};
 use axum::extract::FromRef;
 use cluster_http::{ApiState, endpoint::Endpoints};
 use platform_auth::{Reloadable, secret::Secrets};
-use platform_oidc::Provider;
+use platform_http::oidc::Provider;
+use platform_runtime::spawn;
 use proto::{im::UserId, store::View};
 use serde_json::{Value, json};
 use state_chat_services::oidc_bindings::{self, OidcBinding};

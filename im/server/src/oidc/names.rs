@@ -1,8 +1,10 @@
 //! The id and the display name of a new account.
 
-use platform_oidc::Identity;
-use proto::im::{UserId, limit::NAME_BYTES_MAX};
-use state_folding::{folded, without_marks};
+use platform_http::oidc::Identity;
+use proto::{
+    folding::{folded, without_marks},
+    im::{UserId, limit::NAME_BYTES_MAX},
+};
 
 /// It leaves room for a number within an id's 64 bytes.
 const STEM_BYTES_MAX: usize = 40;

@@ -6,10 +6,10 @@
 use std::{sync::Arc, time::Duration};
 
 use cluster_http::Error;
-use conditions::Condition;
 use futures_util::future::join_all;
 use platform_auth::{Reloadable, secret::Secrets};
-use platform_oidc::{Claims, CurrentClaims, FreshTokens, Identity, Provider, Refreshed};
+use platform_http::oidc::{Claims, CurrentClaims, FreshTokens, Identity, Provider, Refreshed};
+use platform_runtime::conditions::Condition;
 use proto::{im::UserId, level::Rule, time::LogTime};
 use state_chat::ChatRows;
 use state_chat_services::oidc_bindings::{

@@ -9,8 +9,10 @@ use cluster_http::{
     rate_limit::network_of,
 };
 use im_core::requests;
-use platform_oidc::{Identity, Provider, Purpose, Redeemed, Ticket};
-use platform_protojson::{ProtoJson, pb};
+use platform_http::{
+    oidc::{Identity, Provider, Purpose, Redeemed, Ticket},
+    protojson::{ProtoJson, pb},
+};
 use proto::{
     error::{ErrorCode, NodeError},
     im::{
@@ -121,7 +123,7 @@ async fn finish(
         // Claims that are missing by a fault say nothing against the person.
         user_info_failure.map_or(Ok(()), Err)?;
         if identity.has_withheld_groups && !config.groups.is_empty() {
-            return Err(platform_oidc::withheld_groups(&config.groups_claim));
+            return Err(platform_http::oidc::withheld_groups(&config.groups_claim));
         }
         end_logins(chat, &person).await?;
         let grounds = identity.grounds(&config.groups_claim);

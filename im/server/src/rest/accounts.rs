@@ -11,8 +11,10 @@ use cluster_http::{
     rest::{Decision, idempotency_key, query_of},
 };
 use im_core::requests::{self, output};
-use platform_password::PasswordHash;
-use platform_protojson::{ProtoJson, pb};
+use platform_http::{
+    password::PasswordHash,
+    protojson::{ProtoJson, pb},
+};
 use proto::{
     error::ErrorCode,
     im::{

@@ -9,7 +9,7 @@ use cluster_http::{
 use cluster_log::Demand;
 use im_core::requests;
 use platform_auth::{Token, lineage::Lineage};
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,

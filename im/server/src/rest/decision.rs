@@ -2,7 +2,7 @@
 
 use axum::Extension;
 use cluster_http::{endpoint::Reply, rest::Decision};
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 
 /// The response `Done`, which carries a decision.
 pub(super) type Decided = Reply<ProtoJson<pb::Done>>;

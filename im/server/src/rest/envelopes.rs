@@ -8,7 +8,7 @@ use cluster_http::{
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
 use im_core::live_chat::gifts::{write_envelope, write_share};
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, im::limit::PAGE_MAX};
 use state_chat_services::{
     audience::Words,

@@ -10,7 +10,7 @@ use cluster_http::{
     rest::{Decision, pairs, query_of},
 };
 use im_core::requests;
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,

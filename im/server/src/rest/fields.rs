@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
-use platform_protojson::pb::JSON_SCHEMAS;
+use platform_http::protojson::pb::JSON_SCHEMAS;
 use serde_json::{Map, Value};
 
 use super::routes::Route;

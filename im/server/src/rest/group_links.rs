@@ -6,7 +6,7 @@ use cluster_http::{
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters, Unread},
 };
 use im_core::requests;
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
     im::{

@@ -8,7 +8,7 @@ use cluster_http::{
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
 use im_core::requests;
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, im::limit::PAGE_MAX};
 use state_chat::GroupModerator;
 use state_chat_services::reports::{self, GroupVerdict, ReportCommand, Scope};

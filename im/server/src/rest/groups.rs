@@ -6,7 +6,7 @@ use cluster_http::{
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
 use im_core::requests::{self, output};
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::im::{Answer, ConversationId, id::GroupId, query::QueryKind};
 use state_chat::ChatRows;
 

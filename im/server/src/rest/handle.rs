@@ -11,7 +11,7 @@ use cluster_http::{
     rest::{encode, pairs, query_of, respond},
 };
 use im_core::requests::{self, ChatRequest, FrameGuard, RequestActor, output};
-use platform_protojson::{
+use platform_http::protojson::{
     normalise::{self, Transport},
     pb,
 };

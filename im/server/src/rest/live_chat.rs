@@ -14,7 +14,7 @@ use im_core::{
     live_chat::{Deletion, LiveChatError, MESSAGE_BYTES_MAX},
     requests,
 };
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use prost::Message as _;
 use proto::{
     error::{ErrorCode, NodeError},

@@ -4,7 +4,7 @@ use std::{net::IpAddr, time::Duration};
 
 use cluster_http::Error;
 use im_core::token::User;
-use platform_password::PasswordHash;
+use platform_http::password::PasswordHash;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{

@@ -5,7 +5,7 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::im::{Profile, UserId};
 use state_chat::{FindableByDefault, PeopleSearch, folded, without_marks};
 use tokio::time::Instant;

@@ -10,7 +10,7 @@ use cluster_http::{
     idempotency::{self, Name},
     rest::{encode, idempotency_key},
 };
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::im::command::RequestKey;
 use serde_json::{Map, Value};
 use state_chat::KeyedRequest;

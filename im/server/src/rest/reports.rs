@@ -10,7 +10,7 @@ use im_core::{
     links::Links,
     requests::{self, output},
 };
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use prost::Message as _;
 use proto::{
     error::ErrorCode,

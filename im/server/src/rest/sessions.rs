@@ -14,7 +14,7 @@ use im_core::{
     requests,
     token::{Access, refresh_hash},
 };
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{
     error::ErrorCode,
     im::{

@@ -8,7 +8,7 @@ use cluster_http::{
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
 use im_core::requests::{self, output::millis};
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::im::{
     Answer, ChatCommand, Query, Settings, account::DevicePolicy, command::ChatAction,
     query::QueryKind,
@@ -107,7 +107,7 @@ fn to_wire(settings: &Settings) -> pb::Settings {
 mod tests {
     use std::time::Duration;
 
-    use platform_protojson::pb;
+    use platform_http::protojson::pb;
     use proto::im::{Settings, account::DevicePolicy};
 
     use super::apply;

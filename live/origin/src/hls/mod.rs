@@ -32,6 +32,7 @@ use live_core::{
 use metrics::Counter;
 use parking_lot::{Mutex, MutexGuard};
 use platform_http::files::{FileAnswer, Files};
+use platform_runtime::spawn;
 use proto::id::StreamName;
 
 pub(crate) use self::serve::{CACHE_LATEST, file, main_playlist, rendition_file, response};

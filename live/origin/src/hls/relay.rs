@@ -20,6 +20,7 @@ use live_core::{
     url_signing::is_name,
 };
 use platform_http::files::FileResponse;
+use platform_runtime::spawn;
 use proto::id::{NodeId, StreamName};
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;

@@ -12,6 +12,7 @@ use live_core::{
     mp4::read::FileSection,
     record::{Finalization, PARTIAL_SUFFIX, Step},
 };
+use platform_runtime::spawn;
 use proto::time::LogTime;
 use tokio::sync::watch;
 use tokio_util::sync::DropGuard;

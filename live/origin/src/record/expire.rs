@@ -8,6 +8,7 @@ use std::{
 };
 
 use live_core::record::is_name;
+use platform_runtime::spawn;
 
 use super::{Config, RecordingsInner, queue::remove_file, upload::mark};
 use crate::clock::unix_ms;

@@ -13,6 +13,7 @@ use std::{
 };
 
 use live_core::record::Finalization;
+use platform_runtime::spawn;
 use tokio::sync::broadcast;
 use tokio_util::sync::CancellationToken;
 

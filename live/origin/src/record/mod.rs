@@ -44,6 +44,7 @@ use live_core::record::{Naming, Recorder, Rules, Template, VodSegmentIndex};
 use parking_lot::{Mutex, MutexGuard};
 pub use platform_files::S3;
 use platform_files::{Bucket, OwnCluster};
+use platform_runtime::spawn;
 use proto::{
     egress::Thumbnails,
     id::{EgressId, RoomName, StreamName},

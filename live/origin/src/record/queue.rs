@@ -14,6 +14,7 @@ use std::{
 
 use futures_util::{StreamExt as _, stream};
 use live_core::record::is_name;
+use platform_runtime::spawn;
 use proto::time::LogTime;
 use tokio::{
     sync::watch,

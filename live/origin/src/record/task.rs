@@ -7,6 +7,7 @@ use live_core::{
     mp4::Mp4Error,
     record::{Recorder, Step},
 };
+use platform_runtime::spawn;
 use proto::{id::StreamName, time::Instant};
 use tokio_util::sync::CancellationToken;
 

@@ -11,6 +11,7 @@ use std::{
 
 use live_core::{record::is_name, utc::Utc};
 use platform_files::{Bucket, Creation, disk};
+use platform_runtime::spawn;
 use tokio::time::timeout;
 
 use super::{Event, RecordedFile, RecordingsInner, claims::Claim};

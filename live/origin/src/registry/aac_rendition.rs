@@ -21,6 +21,7 @@ use live_core::{
     gop_cache::GopChunk,
     media::{Frame, Unit},
 };
+use platform_runtime::spawn;
 use tokio::time::{Instant, sleep_until};
 use tokio_util::sync::{CancellationToken, DropGuard};
 

@@ -9,6 +9,7 @@ use live_core::{
     silence::SilenceFiller,
     unplayable::{Players, Unplayable},
 };
+use platform_runtime::spawn;
 use proto::id::StreamName;
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},

@@ -3,6 +3,7 @@
 use std::{net::IpAddr, sync::Arc};
 
 use futures_util::future::BoxFuture;
+use platform_runtime::{descriptors, spawn};
 use rustls::ServerConfig;
 use socket2::SockRef;
 use tokio::{

@@ -14,6 +14,7 @@ use std::{
     },
 };
 
+use platform_runtime::spawn;
 use retina::client::Credentials;
 use tokio::{
     io::{

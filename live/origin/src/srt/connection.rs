@@ -6,6 +6,7 @@ use live_core::{
     srt::{CloseReason, ConnectRequest, Connection, Event, Rejection, SrtMeter, Statistics, Terms},
     url_signing::{AccessDenied, AccessRequest, Action, Protocol, other_app},
 };
+use platform_runtime::spawn;
 use proto::time::Instant;
 use tokio::{
     sync::mpsc,

@@ -12,6 +12,7 @@ use std::{io, net::SocketAddr, sync::Arc};
 
 use futures_util::future::BoxFuture;
 use live_core::srt::{ConnectRequest, Listener, Rejection, Route};
+use platform_runtime::spawn;
 use tokio::{sync::Semaphore, task::JoinSet};
 
 use self::{

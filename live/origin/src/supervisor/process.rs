@@ -4,7 +4,7 @@ use std::{io, path::Path, process::Stdio};
 
 use bytes::BytesMut;
 use live_core::worker_protocol::{self, FromMixer, WireError};
-use platform_worker::mixer_command;
+use platform_runtime::{spawn, worker::mixer_command};
 use proto::id::EgressId;
 use serde::{Serialize, de::DeserializeOwned};
 use tokio::{

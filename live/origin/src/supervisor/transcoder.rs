@@ -9,6 +9,7 @@ use std::{
 };
 
 use live_core::worker_protocol::WireError;
+use platform_runtime::spawn;
 use proto::backoff::Backoff;
 use serde::{Serialize, de::DeserializeOwned};
 use tokio::{

@@ -16,6 +16,7 @@ use live_core::{
 };
 use live_origin::{StreamRegistry, registry::FaultStage};
 use platform_auth::Reloadable;
+use platform_runtime::spawn;
 use proto::id::StreamName;
 use tokio::{
     sync::watch,

@@ -7,6 +7,7 @@ use live_origin::{
     StreamRegistry,
     registry::{Banned, Eviction, ViewerId},
 };
+use platform_runtime::spawn;
 use proto::time::LogTime;
 use state_streams::stream_bans::{self, StreamBanEvent, StreamBans, Target, Viewer};
 use tokio::time::sleep;

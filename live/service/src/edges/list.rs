@@ -12,7 +12,7 @@ use cluster_http::{
 };
 use cluster_mesh::{Channel, LinkError, Mesh, NodeStream};
 use futures_util::future::join_all;
-use live_edge::{EdgeServer, wire::EdgeStatus};
+use live_origin::edge::{EdgeServer, wire::EdgeStatus};
 use proto::id::NodeId;
 use schemars::JsonSchema;
 use serde::Serialize;

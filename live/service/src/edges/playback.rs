@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use live_origin::StreamRegistry;
+use platform_runtime::spawn;
 use rooms_signal::streams::Playback;
 use sfu_shard::{Events, ShardHandle};
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use cluster_log::{LogClient, Update, jobs::LeaseKeeper};
-use conditions::Condition;
+use platform_runtime::conditions::Condition;
 use proto::{
     egress::{Egress, EgressEvent, EgressState, EndReason},
     id::EgressId,

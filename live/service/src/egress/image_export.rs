@@ -4,6 +4,7 @@ use std::io;
 
 use bytes::Bytes;
 use platform_files::Bucket;
+use platform_runtime::spawn;
 use proto::{
     egress::{
         Egress, EgressCommand, EgressState, File, Thumbnails, command::EgressAction,

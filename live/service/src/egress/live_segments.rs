@@ -9,6 +9,7 @@ use std::{io, ops::Range, path::PathBuf, sync::Arc, time::Duration};
 use live_core::record::{PARTIAL_SUFFIX, SegmentPlaylist, VodSegmentIndex};
 use live_origin::record::export::Piece;
 use platform_files::Bucket;
+use platform_runtime::spawn;
 use proto::{
     egress::{Egress, EgressState, export::SegmentExport},
     id::EgressId,

@@ -37,6 +37,7 @@ use std::{
 use cluster_log::LogClient;
 use live_origin::{Dialer, StreamRegistry, record::Recordings, rtmp::Pusher};
 use platform_auth::Keys;
+use platform_runtime::spawn;
 use proto::{egress::Egress, id::EgressId};
 use rooms_control::TapRequest;
 use sfu_shard::api::TapId;

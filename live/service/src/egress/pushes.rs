@@ -7,6 +7,7 @@ use live_core::rtmp;
 use live_origin::rtmp::{Push, PushGuard, PushState as Doing, Pusher};
 use platform_auth::{Keys, Reloadable, stream_keys};
 use platform_outbound::ResolveError;
+use platform_runtime::spawn;
 use proto::{
     egress::{Egress, PushState, Target},
     id::StreamName,

@@ -23,6 +23,7 @@ use cluster_log::{
 use live_origin::{StreamRegistry, rtmp::Pusher};
 use parking_lot::Mutex;
 use platform_auth::Keys;
+use platform_runtime::spawn;
 use proto::{egress::Target, id::StreamName};
 use state_machine::jobs::{JobId, JobKind as _, Jobs};
 use state_streams::forwarding::{ForwardingJob, StreamTarget, TargetStatus, TargetsReport};

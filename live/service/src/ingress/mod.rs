@@ -17,6 +17,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use cluster_log::LogClient;
 use live_core::failover::Input;
 use live_origin::{StreamRegistry, registry::PublisherSource};
+use platform_runtime::spawn;
 use proto::id::IngressId;
 use rooms_control::IngressRequest;
 use sfu_shard::ShardHandle;

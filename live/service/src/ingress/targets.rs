@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use cluster_log::{Subscription, Update};
+use platform_runtime::spawn;
 use proto::{
     id::{IngressId, StreamName},
     ingress::{EventKind, Ingress, IngressEvent, IngressParticipant, Input, StreamKey},

@@ -15,8 +15,11 @@ use cluster_log::LogClient;
 use cluster_mesh::{LinkError, NodeStream};
 use futures_util::future::join_all;
 use live_core::failover::Source;
-use live_edge::{EDGES_ANSWER_WITHIN, EdgeServer, wire::InquiryAnswer};
-use live_origin::registry::{PublisherHealth, ViewerInquiry};
+use live_origin::{
+    edge::{EDGES_ANSWER_WITHIN, EdgeServer, wire::InquiryAnswer},
+    registry::{PublisherHealth, ViewerInquiry},
+};
+use platform_runtime::spawn;
 use proto::id::{NodeId, StreamName};
 use serde::{Deserialize, Serialize};
 use state_streams::forwarding::TargetStatus;

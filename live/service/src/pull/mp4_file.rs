@@ -6,6 +6,7 @@ use std::{
 };
 
 use live_core::{media::Unit, mp4::OpenDemuxer};
+use platform_runtime::spawn;
 use proto::media::MediaKind;
 use reqwest::Url;
 use tokio::{

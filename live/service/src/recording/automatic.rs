@@ -11,6 +11,7 @@ use cluster_log::{
 };
 use futures_util::future::join_all;
 use live_origin::StreamRegistry;
+use platform_runtime::spawn;
 use proto::id::StreamName;
 use state_machine::jobs::{self, Job, JobId, JobKind, JobPolicy, Jobs};
 use tokio::time::sleep;

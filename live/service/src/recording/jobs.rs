@@ -23,6 +23,7 @@ use live_origin::{
     record::{Recording, Recordings},
     registry::FaultStage,
 };
+use platform_runtime::spawn;
 use proto::{
     application::Limit,
     error::{ErrorCode, NodeError},

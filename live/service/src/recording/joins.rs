@@ -9,6 +9,7 @@ use cluster_log::{
     jobs::{Attempt, AttemptEnd, JobQueue, Worker},
 };
 use live_origin::record::{FilePlace, Recordings};
+use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,

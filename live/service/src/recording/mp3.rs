@@ -2,7 +2,7 @@
 
 use std::{io, path::Path};
 
-use platform_worker::mixer_command;
+use platform_runtime::worker::mixer_command;
 use proto::unit::Bitrate;
 use tokio::fs::File;
 

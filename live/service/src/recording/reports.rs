@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use cluster_log::LogClient;
 use live_origin::record::Event;
+use platform_runtime::spawn;
 use proto::{
     egress::{EgressCommand, File, command::EgressAction},
     recorded_file::{RecordedFile, RecordingSource},

@@ -20,6 +20,7 @@ use live_origin::{
     registry::{StreamError, Tenure},
 };
 use parking_lot::Mutex;
+use platform_runtime::spawn;
 use proto::{error::ErrorCode, id::StreamName};
 use tokio::{
     sync::{Semaphore, watch},

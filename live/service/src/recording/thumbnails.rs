@@ -16,6 +16,7 @@ use live_origin::{
     registry::Viewer,
     supervisor::{PipeEvent, RestartPolicy, Supervisor, WorkerProcess},
 };
+use platform_runtime::spawn;
 use proto::{backoff::Backoff, id::StreamName, media::MediaKind, recorded_file::RecordingSource};
 use tokio::{
     sync::Semaphore,

@@ -21,6 +21,7 @@ use live_origin::{
     Hls, StreamRegistry,
     registry::{Eviction, RemotePull, StreamError},
 };
+use platform_runtime::spawn;
 use proto::id::{NodeId, StreamName};
 use serde::{Deserialize, Serialize};
 use tokio::{

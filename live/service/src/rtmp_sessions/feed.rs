@@ -17,6 +17,7 @@ use live_core::{
 };
 use live_origin::supervisor::{Transcoder, TranscoderFault};
 use parking_lot::Mutex;
+use platform_runtime::spawn;
 use proto::{
     egress::{EgressSpec, Layout, PassthroughSource, VideoSpec},
     id::TrackKey,

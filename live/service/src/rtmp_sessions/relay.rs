@@ -12,6 +12,7 @@ use live_origin::{
     StreamRegistry,
     registry::{CallStreams, StreamError},
 };
+use platform_runtime::spawn;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::{
     sync::{OwnedSemaphorePermit, mpsc},

@@ -10,6 +10,7 @@ use std::{
 };
 
 use live_core::media::Unit;
+use platform_runtime::spawn;
 use proto::{
     grant::Permission,
     id::{Identity, ParticipantSid, RoomName},

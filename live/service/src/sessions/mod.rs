@@ -20,6 +20,7 @@ use live_origin::{
     StreamRegistry,
     registry::{Eviction, PublisherChange, PublisherEvent, PublisherEvents, PublisherStatus},
 };
+use platform_runtime::spawn;
 use proto::id::StreamName;
 use state_streams::stream_sessions::{
     Change, ChangeKind, EndReason, Feed, REPORT_EVERY, ReportId, StreamSessionCommand,

@@ -18,6 +18,7 @@ use live_origin::{
     StreamRegistry,
     registry::{AudienceSample, ViewerCounts},
 };
+use platform_runtime::spawn;
 use proto::id::{NodeId, StreamName};
 use state_machine::usage_table::Meter;
 use tokio::time::{Instant, MissedTickBehavior, interval};

@@ -29,6 +29,7 @@ use live_origin::{
     registry::{self, StreamError},
 };
 use parking_lot::Mutex;
+use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, Retry},
     id::{PeerId, ShardId, StreamName},

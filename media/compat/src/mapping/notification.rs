@@ -55,7 +55,7 @@ pub(crate) fn write(
             of_live("AiAnalysisResult", info, &found.task, &found.context, &found.labels)
         }
         "liveTask" => of_ended_live(&read_body::<LiveTask>(event)?),
-        media_pages::EVENT_FIELD => {
+        media_tasks::pages::EVENT_FIELD => {
             return Some(pages::describe(&read_body(event)?));
         }
         _ => return None,

@@ -1,7 +1,7 @@
 //! The bodies of Tencent Cloud's web page recording: `Action` and `Data`.
 
 use media_model::{json, task::StepFile, unit::Timestamp};
-use media_pages::{NewPageRecording, PageAction, PageRecording};
+use media_tasks::pages::{NewPageRecording, PageAction, PageRecording};
 use serde_json::{Value, json};
 
 use super::{results, whole};

@@ -1,6 +1,6 @@
 //! The actions on hot words.
 
-use media_api::Scope;
+use media_library::api::Scope;
 use media_model::task::TemplateKind;
 use serde_json::{Value, json};
 

@@ -22,11 +22,12 @@ use cluster_http::{
     handoff,
     rest::ACTIONS_PATH,
 };
-use media_api::{Endpoints, MediaContext, Scope, id};
+use media_library::{
+    api::{Endpoints, MediaContext, Scope, id},
+    sources::Sources,
+};
 use media_live::LiveTasks;
-use media_pages::Pages;
-use media_sources::Sources;
-use media_tasks::{CallbackEvent, Tasks};
+use media_tasks::{CallbackEvent, Tasks, pages::Pages};
 use platform_auth::KeyGrant;
 use serde_json::{Map, Value, json};
 
@@ -246,7 +247,7 @@ async fn serve(State(compat): State<Compat>, request: Request) -> Response {
         json!({"Error": {"Code": failure.code(), "Message": failure.to_string()}})
     });
     set(&mut answer, "RequestId", request_id);
-    media_api::json(&json!({"Response": answer}))
+    media_library::api::json(&json!({"Response": answer}))
 }
 
 /// The host that a request went to, without its port.

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use axum::{Json, extract::State};
-use media_api::{
+use media_library::api::{
     ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryRequestExt as _, Right, Scope,
 };
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -85,7 +85,7 @@ async fn act(
             if let Some(name) = procedure {
                 page.asset.orchestration = Some(orchestration(&compat, scope, &name).await?);
             }
-            let id = request.new_id(media_pages::ID_PREFIX)?;
+            let id = request.new_id(media_tasks::pages::ID_PREFIX)?;
             compat.pages.create(&request.caller, &id, *page).await?.0
         }
         PageRequest::Describe(id) => compat.pages.page(scope, &id).await?,

@@ -1,6 +1,6 @@
 //! `SubAppId`, by which a key outside the applications chooses the library of one.
 
-use media_api::{MediaContext, Scope};
+use media_library::api::{MediaContext, Scope};
 use serde_json::Value;
 
 use super::Failure;

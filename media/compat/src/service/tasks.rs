@@ -2,8 +2,10 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use media_api::{Error, Scope, id};
-use media_library::AssetRecord;
+use media_library::{
+    AssetRecord,
+    api::{Error, Scope, id},
+};
 use media_live::NewLiveTask;
 use media_model::{
     location::MediaInput,

@@ -1,6 +1,6 @@
 //! The actions on templates and schedules that read before they answer.
 
-use media_api::{Error, Scope};
+use media_library::api::{Error, Scope};
 use media_model::task::Template;
 use proto::error::ErrorCode;
 use serde_json::{Value, json};

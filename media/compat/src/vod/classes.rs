@@ -1,7 +1,6 @@
 //! Categories as classes, which have numbers.
 
-use media_api::id;
-use media_library::AssetCategory;
+use media_library::{AssetCategory, api::id};
 use serde_json::{Value, json};
 
 use crate::Failure;

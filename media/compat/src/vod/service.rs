@@ -2,10 +2,12 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use media_api::{Scope, id};
-use media_ingest::Ingest;
 use media_library::{
-    AssetEdit, AssetRecord, COVER_BYTES_MAX, Change, Library, StagedFile, check_cover,
+    AssetEdit, AssetRecord, COVER_BYTES_MAX, Change, Library, StagedFile,
+    api::{Scope, id},
+    check_cover,
+    ingest::Ingest,
+    playback::Playback,
 };
 use media_model::{
     asset::{FileRole, NewAsset, PlaybackUrls},
@@ -14,7 +16,6 @@ use media_model::{
     task::{NewTask, TemplateKind},
     track::TrackOrigin,
 };
-use media_playback::Playback;
 use media_tasks::Tasks;
 use proto::error::ErrorCode;
 use serde_json::{Value, json};

@@ -11,10 +11,9 @@ use std::{
 
 use bytes::Bytes;
 pub use cluster_store::{Blob, Reservation};
-use cluster_store::{BlobStore, Collection, Redundancy, Store};
+use cluster_store::{BlobStore, Collection, Redundancy, Store, peer_protocol::Pieces};
 use media_model::Fault;
 use proto::{error::NodeError, id::NodeId};
-use storage_peers::Pieces;
 
 pub use self::config::Config;
 

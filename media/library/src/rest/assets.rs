@@ -2,10 +2,6 @@
 
 use axum::{Json, extract::State, http::HeaderMap};
 use cluster_http::rest::query_of;
-use media_api::{
-    ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, Reply,
-    invalid,
-};
 use media_model::{
     asset::{Asset, FileRole},
     unit::Seconds,
@@ -15,7 +11,14 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::conditional::{patch, required_version, with_version};
-use crate::{AssetEdit, AssetList, AssetRecord, Change, Library, Search, search::PARAMETERS};
+use crate::{
+    AssetEdit, AssetList, AssetRecord, Change, Library, Search,
+    api::{
+        ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, Reply,
+        invalid,
+    },
+    search::PARAMETERS,
+};
 
 const ONE: &str = "/v1/assets/{id}";
 

@@ -1,16 +1,19 @@
 //! `/v1/categories`: reading and editing the tree of categories.
 
 use axum::{Json, extract::State};
-use media_api::{
-    ApiRequest, Created, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson,
-    LibraryRequestExt as _, PathParameters, Reply,
-};
 use proto::error::ErrorCode;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::conditional::{patch, required_version, with_version};
-use crate::{AssetCategory, Library, details};
+use crate::{
+    AssetCategory, Library,
+    api::{
+        ApiRequest, Created, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson,
+        LibraryRequestExt as _, PathParameters, Reply,
+    },
+    details,
+};
 
 const ALL: &str = "/v1/categories";
 const ONE: &str = "/v1/categories/{id}";

@@ -2,11 +2,12 @@
 
 use axum::http::{HeaderMap, header};
 use cluster_http::endpoint::{Reply, ResponseBody};
-use media_api::{Error, invalid};
 use media_model::json::{self, is_same_name};
 use proto::error::ErrorCode;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
+
+use crate::api::{Error, invalid};
 
 /// A response with a version as its entity tag.
 pub(super) fn with_version<R: ResponseBody>(version: u64, body: R) -> Reply<R> {

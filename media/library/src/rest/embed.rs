@@ -9,12 +9,14 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use cluster_http::{endpoint::Anonymous, rest::query_of};
-use media_api::{ApiRequest, Endpoint, Endpoints, Error, Unread};
 use schemars::JsonSchema;
 use serde::Serialize;
 use url::{Url, form_urlencoded};
 
-use crate::{Embedded, Library};
+use crate::{
+    Embedded, Library,
+    api::{ApiRequest, Endpoint, Endpoints, Error, Unread},
+};
 
 const PARAMETERS: &[&str] = &["url", "maxwidth", "maxheight", "format"];
 /// Of the frame, which is 16:9.

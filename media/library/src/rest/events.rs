@@ -3,7 +3,6 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use axum::{Json, extract::State};
-use media_api::{ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, invalid};
 use media_model::unit::{Seconds, Timestamp};
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
@@ -11,7 +10,11 @@ use serde_json::Value;
 use state_library::{library as rows, library::RecordedEvent};
 use tokio::time::{Instant, timeout_at};
 
-use crate::{Library, event_queue::until_recorded};
+use crate::{
+    Library,
+    api::{ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, invalid},
+    event_queue::until_recorded,
+};
 
 const PARAMETERS: &[&str] = &["after", "wait", "limit"];
 const LIMIT_DEFAULT: usize = 100;

@@ -8,10 +8,6 @@ use axum::{
     extract::State,
     http::StatusCode,
 };
-use media_api::{
-    ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, Unread,
-    Upload, id,
-};
 use media_model::asset::{AssetFile, FileRole};
 use platform_formats::MediaType;
 use proto::error::{ErrorCode, NodeError};
@@ -19,7 +15,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{StagedFile, assets::change};
-use crate::{AssetEdit, AssetRecord, Change, Library, Marks, StoredFile, check_version, versions};
+use crate::{
+    AssetEdit, AssetRecord, Change, Library, Marks, StoredFile,
+    api::{
+        ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, Unread,
+        Upload, id,
+    },
+    check_version, versions,
+};
 
 /// The largest image that a caller can make a cover.
 pub const COVER_BYTES_MAX: usize = 10 << 20;

@@ -18,13 +18,11 @@ mod statistics;
 mod tracks;
 mod transcripts;
 
-use media_api::Endpoints;
-
 pub use self::{
     files::{COVER_BYTES_MAX, check_cover},
     staged::StagedFile,
 };
-use crate::Library;
+use crate::{Library, api::Endpoints};
 
 impl Library {
     /// Its REST API.

@@ -1,13 +1,15 @@
 //! Publishing an asset, and withdrawing it, on request.
 
 use axum::{Json, extract::State};
-use media_api::{ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, PathParameters, Reply};
 use media_model::asset::Asset;
 use proto::error::ErrorCode;
 use state_library::library::PublicationChange;
 
 use super::{assets::change, conditional::with_version};
-use crate::{Change, Library};
+use crate::{
+    Change, Library,
+    api::{ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, PathParameters, Reply},
+};
 
 const PUBLICATION: &str = "/v1/assets/{id}/publication";
 const ERRORS: &[ErrorCode] = &[ErrorCode::AssetNotFound, ErrorCode::VersionChanged];

@@ -1,17 +1,19 @@
 //! `/v1/assets/{id}/review`: a person's decision, which outranks the classifier.
 
 use axum::{Json, extract::State, http::HeaderMap};
-use media_api::{
-    ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, Reply,
-    Scope,
-};
 use media_model::{asset::Asset, review::Verdict};
 use proto::error::ErrorCode;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{assets::change, conditional::with_version};
-use crate::{Change, Library};
+use crate::{
+    Change, Library,
+    api::{
+        ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, Reply,
+        Scope,
+    },
+};
 
 const PATH: &str = "/v1/assets/{id}/review";
 

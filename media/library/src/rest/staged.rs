@@ -1,12 +1,11 @@
 //! Covers and tracks that a caller uploads, between storing their bytes and changing their asset.
 
 use axum::http::HeaderMap;
-use media_api::Error;
 use media_model::{Fault, asset::AssetFile};
 use proto::error::NodeError;
 
 use super::assets::change;
-use crate::{AssetRecord, Change, Library};
+use crate::{AssetRecord, Change, Library, api::Error};
 
 /// A file whose bytes are stored. They are removed again unless its changes are committed.
 pub struct StagedFile {

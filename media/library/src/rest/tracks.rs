@@ -9,20 +9,17 @@ use axum::{
     http::{HeaderMap, Uri, header},
 };
 use cluster_http::rest::query_of;
-use media_api::{
-    ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, Unread,
-    Upload,
-};
 use media_model::{
     asset::{AssetFile, FileRole},
     language::{language_tag, shortest_tag},
+    subtitles::{
+        ConvertedTrack, CueList, EncodingHints, SubtitleError, to_chapters, to_subtitles,
+        write_chapters,
+    },
     timeline::Timeline,
     track::{self, LABEL_CHARS_MAX, TrackMethod, TrackOrigin},
 };
-use media_subtitles::{
-    ConvertedTrack, CueList, EncodingHints, SubtitleError, to_chapters, to_subtitles,
-    write_chapters,
-};
+use platform_runtime::spawn;
 use proto::error::{ErrorCode, NodeError};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
@@ -33,7 +30,13 @@ use super::{
     conditional::patch,
     files::{description, new_file, read, removal, unpinning},
 };
-use crate::{AssetRecord, Change, Library, StoredFile};
+use crate::{
+    AssetRecord, Change, Library, StoredFile,
+    api::{
+        ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, Unread,
+        Upload,
+    },
+};
 
 const UPLOAD_BYTES_MAX: usize = 4 << 20;
 

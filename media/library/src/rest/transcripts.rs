@@ -2,11 +2,11 @@
 
 use axum::{Json, extract::State};
 use cluster_http::rest::query_of;
-use media_api::{ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, Right, invalid};
 use proto::error::ErrorCode;
 
 use crate::{
     Library, Search, Term,
+    api::{ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, Right, invalid},
     search::{Phrases, TranscriptResults, TranscriptSearch},
 };
 

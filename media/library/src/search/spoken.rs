@@ -8,12 +8,12 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use futures_util::{StreamExt as _, stream};
-use media_api::Scope;
 use media_model::{
     asset::{Asset, AssetSource},
+    subtitles::CueList,
     unit::Seconds,
 };
-use media_subtitles::CueList;
+use platform_runtime::spawn;
 use proto::{
     egress::model::is_off_air,
     error::{ErrorCode, NodeError},
@@ -27,7 +27,7 @@ use super::{
     query::Cursor,
     transcript::{Phrases, Transcript},
 };
-use crate::{AssetRecord, Library};
+use crate::{AssetRecord, Library, api::Scope};
 
 /// Most searches in transcripts that a node runs at once.
 pub(crate) const SEARCHES_MAX: usize = 16;

@@ -5,8 +5,7 @@
 
 use std::ops::Range;
 
-use media_model::FieldError;
-use media_subtitles::CueList;
+use media_model::{FieldError, subtitles::CueList};
 
 use crate::details::comparable;
 

@@ -2,8 +2,7 @@
 
 use std::io;
 
-use media_api::id;
-use media_library::{Change, Library, StoredFile, blobs::Blob};
+use media_library::{Change, Library, StoredFile, api::id, blobs::Blob};
 use media_model::{
     Fault,
     asset::{AssetFile, FileRole},

@@ -13,9 +13,10 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use bytes::Bytes;
 use cluster_mesh::Channel;
 use live_origin::record::{Excerpt, Interruption};
-use media_api::MediaContext;
+use media_library::api::MediaContext;
 use media_model::audience::AudienceTimeline;
 use parking_lot::Mutex;
+use platform_runtime::spawn;
 use proto::{
     egress::Egress,
     id::{RoomName, StreamName},

@@ -1,7 +1,7 @@
 //! What the log holds of a failover.
 
 use live_core::failover::{Format, Source};
-use media_api::Scope;
+use media_library::api::Scope;
 use serde::{Deserialize, Serialize};
 use state_machine::jobs::{Job, JobKind};
 

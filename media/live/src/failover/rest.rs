@@ -4,7 +4,7 @@ use axum::{
     Json,
     extract::{FromRef, State},
 };
-use media_api::{
+use media_library::api::{
     ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, LibraryRequestExt as _,
     MediaContext, PathParameters, Right,
 };

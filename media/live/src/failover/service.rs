@@ -9,8 +9,10 @@ use live_core::{
     url_signing::is_name,
 };
 use live_origin::{Hls, StreamRegistry};
-use media_api::{Endpoints, Error, MediaContext, Scope, invalid};
-use media_library::Library;
+use media_library::{
+    Library,
+    api::{Endpoints, Error, MediaContext, Scope, invalid},
+};
 use media_sandbox::Sandbox;
 use state_machine::jobs::{self, Job, JobId, JobPolicy, Jobs};
 use tokio_util::task::AbortOnDropHandle;

@@ -5,6 +5,7 @@ use std::{sync::Arc, time::Duration};
 use futures_util::FutureExt as _;
 use live_core::failover::{Format, Slate, SlateSupply};
 use media_model::{Fault, FaultKind};
+use platform_runtime::spawn;
 use proto::id::StreamName;
 use tokio::time::{Instant, sleep};
 use tokio_util::task::AbortOnDropHandle;

@@ -11,8 +11,10 @@ use live_core::{
     failover::{Format, Slate, VideoFormat},
     media::{Frame, Time, Unit, VideoCodec, VideoConfig},
 };
-use media_api::{Error, Scope};
-use media_library::{Library, StoredFile};
+use media_library::{
+    Library, StoredFile,
+    api::{Error, Scope},
+};
 use media_model::{Fault, FaultKind};
 use media_package::Demuxer;
 use media_sandbox::Sandbox;

@@ -9,6 +9,7 @@ use cluster_log::{
 use live_core::failover::{Format, Input, Source};
 use live_origin::StreamRegistry;
 use parking_lot::Mutex;
+use platform_runtime::spawn;
 use proto::id::StreamName;
 use state_machine::jobs::{Job, JobId, JobKind as _, JobStatus, Jobs};
 use tokio::{

@@ -12,9 +12,9 @@ use std::{
 };
 
 use live_core::media::Unit;
-use media_inspect::WorkerErrors;
 use media_model::{Fault, FaultKind};
 use media_sandbox::Child;
+use media_steps::inspect::WorkerErrors;
 use tokio::{
     io::AsyncWriteExt as _,
     sync::{OwnedSemaphorePermit, Semaphore, mpsc},

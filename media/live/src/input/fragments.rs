@@ -20,7 +20,7 @@ const FRAGMENT_BYTES_MAX: usize = 4 << 20;
 /// The beginning of a worker's input, whose time 0 is `origin` in the stream.
 #[derive(Debug)]
 pub(crate) struct Head {
-    pub(crate) tracks: Box<media_inspect::Tracks>,
+    pub(crate) tracks: Box<media_steps::inspect::Tracks>,
     pub(crate) origin: Time,
     pub(crate) bytes: Bytes,
 }
@@ -117,8 +117,8 @@ impl Fragments {
 }
 
 /// The video, if there is one, is the first track. Its size is as FFmpeg's filters get it: upright.
-fn describe(tracks: &Tracks, orientation: Orientation) -> media_inspect::Tracks {
-    media_inspect::Tracks {
+fn describe(tracks: &Tracks, orientation: Orientation) -> media_steps::inspect::Tracks {
+    media_steps::inspect::Tracks {
         container: "mov".into(),
         video: tracks.video.as_ref().map(|video| {
             let (width, height) = orientation.upright_size(video.display_size());

@@ -9,11 +9,15 @@ use axum::{
 use cluster_log::jobs::{Attempt, AttemptEnd, Worker};
 use live_origin::record::{ClipPiece, DiskReserve, Excerpt};
 use live_service::LiveService;
-use media_api::{
-    ApiRequest, Created, Demand, Endpoint, Endpoints, Error, Exemption, LibraryCaller, LibraryJson,
-    LibraryRequestExt as _, MediaContext, PathParameters, Permit, Scope, id, invalid,
+use media_library::{
+    Change, Library, PublicationChange,
+    api::{
+        ApiRequest, Created, Demand, Endpoint, Endpoints, Error, Exemption, LibraryCaller,
+        LibraryJson, LibraryRequestExt as _, MediaContext, PathParameters, Permit, Scope, id,
+        invalid,
+    },
+    check_new,
 };
-use media_library::{Change, Library, PublicationChange, check_new};
 use media_model::{
     Fault, FaultKind, FieldError,
     asset::{Asset, AssetFile, AssetSource, NewAsset},

@@ -4,8 +4,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use live_origin::record::Recordings;
 use live_service::LiveService;
-use media_api::MediaContext;
-use media_library::{AssetRecord, Library};
+use media_library::{AssetRecord, Library, api::MediaContext};
 use media_model::{Fault, asset::AssetSource};
 use proto::{
     backoff::Backoff,

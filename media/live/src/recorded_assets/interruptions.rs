@@ -18,6 +18,7 @@ use media_model::{
 use media_sandbox::{Sandbox, Workspace};
 use media_steps::{MadeFile, StepWork};
 use media_tasks::Tasks;
+use platform_runtime::spawn;
 use tokio::{
     sync::{Semaphore, broadcast},
     task::JoinSet,

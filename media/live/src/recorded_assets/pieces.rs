@@ -2,9 +2,10 @@
 
 use std::{collections::VecDeque, path::Path, time::Duration};
 
-use media_api::{Exemption, MediaContext, Permit, Scope, id};
 use media_library::{
-    AssetRecord, Change, Library, PublicationChange, RecordedStart, StoredFile, blobs::Blob,
+    AssetRecord, Change, Library, PublicationChange, RecordedStart, StoredFile,
+    api::{Exemption, MediaContext, Permit, Scope, id},
+    blobs::Blob,
     stop_publication,
 };
 use media_model::{

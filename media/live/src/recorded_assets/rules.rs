@@ -1,6 +1,6 @@
 //! When a recording is over, and how its pieces are named and placed. Pure.
 
-use media_api::id;
+use media_library::api::id;
 use media_model::{
     asset::{AssetFile, AssetSource, FileRole},
     unit::{Seconds, Timestamp},

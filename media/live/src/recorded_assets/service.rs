@@ -6,10 +6,13 @@ use cluster_log::jobs::Runner;
 use futures_util::{FutureExt as _, TryFutureExt as _};
 use live_origin::record::ReadPurpose;
 use live_service::LiveService;
-use media_api::{Endpoints, MediaContext};
-use media_library::{Embedded, Library, RecordedStart};
+use media_library::{
+    Embedded, Library, RecordedStart,
+    api::{Endpoints, MediaContext},
+};
 use media_sandbox::Sandbox;
 use media_tasks::Tasks;
+use platform_runtime::spawn;
 use state_streams::stream_bans::{self, Target};
 use tokio::sync::Mutex;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};

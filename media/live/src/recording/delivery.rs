@@ -5,8 +5,10 @@
 use std::{path::Path, time::Duration};
 
 use live_core::utc::Utc;
-use media_api::{Exemption, Permit, id};
-use media_library::Change;
+use media_library::{
+    Change,
+    api::{Exemption, Permit, id},
+};
 use media_model::{
     Fault,
     asset::{AssetFile, AssetSource, AssetState, FileRole, NewAsset},

@@ -31,6 +31,7 @@ use live_origin::{
     registry::{self, Publisher},
 };
 use media_model::{Fault, FaultKind};
+use platform_runtime::spawn;
 use proto::{backoff::Backoff, id::StreamName, recorded_file::RecordedFile};
 use serde::{Deserialize, Serialize};
 use tokio::{

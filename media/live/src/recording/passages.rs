@@ -6,8 +6,10 @@
 
 use std::time::Duration;
 
-use media_api::{Error, Scope, id};
-use media_library::Change;
+use media_library::{
+    Change,
+    api::{Error, Scope, id},
+};
 use media_model::{
     Fault, FaultKind,
     location::MediaInput,

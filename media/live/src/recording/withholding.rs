@@ -7,8 +7,10 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use live_service::control::review_block;
-use media_api::{Exemption, MediaContext, Permit, Scope, id};
-use media_library::{Change, Search};
+use media_library::{
+    Change, Search,
+    api::{Exemption, MediaContext, Permit, Scope, id},
+};
 use media_model::{
     Fault, FaultKind,
     asset::{AssetFile, AssetSource, NewAsset},

@@ -1,8 +1,7 @@
 //! Tells [`crate::aired`] which assets reruns play.
 
 use live_core::failover::{Input, Source};
-use media_api::Scope;
-use media_library::Library;
+use media_library::{Library, api::Scope};
 use proto::time::LogTime;
 use state_machine::jobs::{Job, JobKind as _};
 

@@ -1,6 +1,6 @@
 //! What the log holds of a rerun.
 
-use media_api::Scope;
+use media_library::api::Scope;
 use proto::time::LogTime;
 use serde::{Deserialize, Serialize};
 use state_machine::jobs::{Job, JobKind, JobStatus};

@@ -7,8 +7,7 @@ use live_core::{
     media::{Time, Unit},
     silence::SilenceFiller,
 };
-use media_api::Scope;
-use media_library::{Library, StoredFile, blobs::Blobs};
+use media_library::{Library, StoredFile, api::Scope, blobs::Blobs};
 use media_model::{Fault, FaultKind, asset::FileRole};
 use media_package::Demuxer;
 use proto::error::{ErrorCode, NodeError};

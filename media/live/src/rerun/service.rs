@@ -6,8 +6,10 @@ use cluster_http::Provenance;
 use cluster_log::jobs::Runner;
 use live_core::url_signing::is_name;
 use live_origin::{Hls, StreamRegistry};
-use media_api::{Endpoints, Error, MediaContext};
-use media_library::Library;
+use media_library::{
+    Library,
+    api::{Endpoints, Error, MediaContext},
+};
 use proto::error::{ErrorCode, NodeError};
 use state_machine::jobs::{self, Job, JobId, JobKind as _, JobPolicy, Jobs};
 use tokio_util::task::AbortOnDropHandle;

@@ -9,7 +9,7 @@ use media_model::{
     step::{Snapshots, Step},
     unit::{Position, Seconds},
 };
-use media_review::Classification;
+use media_steps::review::Classification;
 use proto::error::Retry;
 use tokio::{
     sync::mpsc,

@@ -4,7 +4,7 @@ use media_model::{
     Fault,
     review::{ScoredLabel, Verdict},
 };
-use platform_protojson::pb;
+use platform_http::protojson::pb;
 
 use crate::LiveReviewState;
 

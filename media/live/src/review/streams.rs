@@ -6,10 +6,9 @@ use std::{
     time::Duration,
 };
 
-use conditions::{Condition, MINUTE};
 use live_core::failover::Input;
 use live_origin::StreamRegistry;
-use media_api::{Error, MediaContext};
+use media_library::api::{Error, MediaContext};
 use media_model::{
     review::Verdict,
     task::TaskState,
@@ -17,7 +16,8 @@ use media_model::{
 };
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
-use platform_protojson::pb;
+use platform_http::protojson::pb;
+use platform_runtime::conditions::{Condition, MINUTE};
 use proto::id::StreamName;
 use serde_json::Map;
 use state_machine::jobs::{JobId, JobKind as _};

@@ -3,8 +3,8 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use cluster_log::jobs::Attempt;
-use conditions::Condition;
 use media_model::{Fault, inspection::Finding, review::Verdict, unit::Seconds};
+use platform_runtime::conditions::Condition;
 use tokio::{
     sync::{mpsc, oneshot},
     time::{Instant, sleep_until},

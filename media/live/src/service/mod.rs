@@ -13,13 +13,16 @@ use std::{cmp::Reverse, io, sync::Arc, time::Duration};
 use axum::Router;
 use cluster_log::jobs::Runner;
 use live_service::LiveService;
-use media_api::{Demand, Endpoints, Error, Exemption, MediaContext, Permit, Scope, id};
-use media_library::Library;
-use media_review::Classifier;
+use media_library::{
+    Library,
+    api::{Demand, Endpoints, Error, Exemption, MediaContext, Permit, Scope, id},
+    sources::Sources,
+};
 use media_sandbox::Sandbox;
-use media_sources::Sources;
 use media_speech::Speech;
+use media_steps::review::Classifier;
 use media_tasks::Tasks;
+use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,
@@ -144,7 +147,8 @@ impl LiveTasks {
         self.node.stopped.cancel();
     }
 
-    /// Creates a task with an id from `media_api::id`. If it exists, it is returned, with `false`.
+    /// Creates a task with an id from `media_library::api::id`. If it exists, it is returned, with
+    /// `false`.
     ///
     /// # Errors
     /// A field is wrong, the URL or the output cannot be used, or there are too many tasks.

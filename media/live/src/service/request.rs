@@ -3,7 +3,7 @@
 use cluster_http::Reach;
 use live_core::url_signing::is_name;
 use live_service::pull::PullUrl;
-use media_api::{Error, Scope, invalid};
+use media_library::api::{Error, Scope, invalid};
 use media_model::{
     FieldError,
     inspection::Inspect,
@@ -134,7 +134,7 @@ async fn resolve_inspect(
 ) -> Result<Option<Inspect>, Error> {
     let Some(asked) = asked else { return Ok(None) };
     let all = merge(node, scope, TemplateKind::Inspect, asked.template, &mut asked.parameters);
-    let read = json::read(&all.await?).and_then(|it| media_inspect::check(&it).map(|()| it));
+    let read = json::read(&all.await?).and_then(|it| media_steps::inspect::check(&it).map(|()| it));
     read.map(Some).map_err(|error| invalid(error.within("inspect.parameters")))
 }
 
@@ -155,14 +155,15 @@ async fn resolve_record(
 async fn resolve_steps(node: &Node, scope: &Scope, new: &mut NewLiveTask) -> Result<(), Error> {
     if let Some(asked) = &mut new.split {
         let all = merge(node, scope, TemplateKind::Split, asked.template, &mut asked.parameters);
-        let checked = json::read(&all.await?).and_then(|it| media_scenes::check_split(&it));
+        let checked = json::read(&all.await?).and_then(|it| media_speech::scenes::check_split(&it));
         checked.map_err(|error| invalid(error.within("split.parameters")))?;
         check_step_output(node, scope, "split", asked).await?;
     }
     if let Some(asked) = &mut new.highlights {
         let kind = TemplateKind::Highlights;
         let all = merge(node, scope, kind, asked.template, &mut asked.parameters);
-        let checked = json::read(&all.await?).and_then(|it| media_scenes::check_highlights(&it));
+        let checked =
+            json::read(&all.await?).and_then(|it| media_speech::scenes::check_highlights(&it));
         checked.map_err(|error| invalid(error.within("highlights.parameters")))?;
         check_step_output(node, scope, "highlights", asked).await?;
     }

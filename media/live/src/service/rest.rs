@@ -6,7 +6,7 @@ use axum::{
     http::StatusCode,
 };
 use cluster_http::endpoint;
-use media_api::{
+use media_library::api::{
     ApiRequest, Created, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson,
     LibraryRequestExt as _, MediaContext, PathParameters, Reply, Right, Scope, schemas,
 };

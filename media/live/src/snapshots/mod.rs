@@ -12,8 +12,10 @@ use std::{
 };
 
 use live_core::media::Unit;
-use media_api::{Exemption, Permit, id};
-use media_library::Change;
+use media_library::{
+    Change,
+    api::{Exemption, Permit, id},
+};
 use media_model::{
     Fault, FaultKind,
     asset::{AssetFile, AssetSource, FileRole, NewAsset},

@@ -1,7 +1,6 @@
 //! What the log holds of a task. Spec and checkpoint are JSON, so that they can gain fields.
 
-use media_api::{MediaContext, Scope};
-use media_inspect::Score;
+use media_library::api::{MediaContext, Scope};
 use media_model::{
     Fault, FaultKind,
     inspection::{Finding, Inspect, InspectionReport},
@@ -11,6 +10,7 @@ use media_model::{
     task::{TaskCallback, TaskState},
     unit::{Seconds, Timestamp},
 };
+use media_steps::inspect::Score;
 use serde::{Deserialize, Serialize};
 use state_machine::jobs::{Job, JobKind, JobStatus};
 

@@ -3,13 +3,15 @@
 use std::time::Duration;
 
 use live_origin::StreamRegistry;
-use media_api::{Error, MediaContext};
-use media_library::Library;
+use media_library::{
+    Library,
+    api::{Error, MediaContext},
+    sources::Sources,
+};
 use media_model::{Fault, FaultKind};
-use media_review::Classifier;
 use media_sandbox::Sandbox;
-use media_sources::Sources;
 use media_speech::Speech;
+use media_steps::review::Classifier;
 use media_tasks::{CallbackEvent, Tasks};
 use proto::error::{NodeError, Retry};
 use serde::Serialize;

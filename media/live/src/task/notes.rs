@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use media_model::{Fault, inspection::Finding, unit::Timestamp};
-use media_review::Classification;
+use media_steps::review::Classification;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::{LiveCaption, LiveFile, LivePiece, LiveSnapshot, task::node};

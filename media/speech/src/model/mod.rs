@@ -67,6 +67,7 @@ impl Model {
 
         let report =
             |done: f64| _ = progress.send_replace(share.start + (share.end - share.start) * done);
-        Ok(media_engines::download_whisper(&self.name, &self.source, &self.folder, report).await?)
+        Ok(media_sandbox::engines::download_whisper(&self.name, &self.source, &self.folder, report)
+            .await?)
     }
 }

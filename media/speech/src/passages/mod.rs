@@ -24,6 +24,7 @@ use media_model::{
     unit::Seconds,
 };
 use media_sandbox::Workspace;
+use platform_runtime::spawn;
 
 use self::{cohesion::Rules, extract::Frequencies, questions::Subject};
 use crate::{

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use media_model::{Fault, FaultKind, info::VideoStream};
 use platform_formats::Orientation;
+use platform_runtime::spawn;
 
 use super::Source;
 

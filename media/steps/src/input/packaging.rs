@@ -4,6 +4,7 @@ use std::{fs::File, io, ops::Range, os::unix::fs::FileExt as _, path::PathBuf};
 
 use media_model::{Fault, FaultKind, info::MediaInfo};
 use media_package::{Indexer, PackageError, RangeReader as _, Stream, Track};
+use platform_runtime::spawn;
 
 use super::{
     extents::{Extents, SLACK_S},

@@ -15,6 +15,7 @@ use media_model::{
 };
 use media_sandbox::{Program, Workspace};
 use platform_formats::{CodePoints, Damage, HeifCodec, HeifImage, Orientation, Region, Size};
+use platform_runtime::spawn;
 
 use super::{
     Source, orientation, picture::ColourTags, probe::ask, report::Symptoms, source::PIXELS_MAX,

@@ -6,9 +6,9 @@ use std::fmt::Write as _;
 
 use media_model::{
     step::{Corner, Font, Watermark},
+    subtitles::{EncodingHints, SubtitleError, SubtitleFormat, decode, to_webvtt},
     unit::{Colour, Length, Seconds},
 };
-use media_subtitles::{EncodingHints, SubtitleError, SubtitleFormat, decode, to_webvtt};
 
 use super::frame::Size;
 use crate::{input::DURATION_S_MAX, number::whole};

@@ -7,6 +7,7 @@ use media_model::{
     info::AudioStream,
     step::{AudioEncoding, Loudness, Strength},
 };
+use platform_runtime::spawn;
 
 use crate::{
     plan::{

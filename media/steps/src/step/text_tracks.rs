@@ -7,9 +7,10 @@ use media_model::{
     asset::FileRole,
     info::SubtitleStream,
     language::track_language_tag,
+    subtitles::{CHAPTERS_MAX, EncodingHints, to_webvtt, write_chapters},
     track::{self, EMBEDDED_PREFIX},
 };
-use media_subtitles::{CHAPTERS_MAX, EncodingHints, to_webvtt, write_chapters};
+use platform_runtime::spawn;
 
 use crate::{
     input::Titles,

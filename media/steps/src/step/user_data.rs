@@ -19,6 +19,7 @@ use live_core::{
 };
 use media_model::{Fault, FaultKind, step::Container};
 use media_package::{Demuxer, PackageError, Track};
+use platform_runtime::spawn;
 
 use crate::{
     input::{BOUNDS, Packaging, Source, examine, index},

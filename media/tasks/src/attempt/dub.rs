@@ -4,7 +4,6 @@
 //! and `dub`. A transcode at its end reads the video that the chain began with. It takes each track
 //! from the last step of the chain that has made one in the language, or else from the asset.
 
-use media_dubbing::DubWork;
 use media_library::AssetRecord;
 use media_model::{
     Fault, FaultKind,
@@ -16,7 +15,7 @@ use media_model::{
     timeline::Timeline,
 };
 use media_sandbox::Workspace;
-use media_speech::{Hints, TextWork};
+use media_speech::{Hints, TextWork, dubbing::DubWork};
 use media_steps::{Source, StepOutcome};
 
 use super::{

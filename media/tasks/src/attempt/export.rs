@@ -7,8 +7,7 @@ use std::{fs::File, io::Read as _, path::PathBuf};
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use md5::{Digest as _, Md5};
-use media_api::id;
-use media_library::{AssetRecord, StoredFile};
+use media_library::{AssetRecord, StoredFile, api::id};
 use media_model::{
     Fault, FaultKind,
     asset::AssetSource,
@@ -19,6 +18,7 @@ use media_model::{
     timeline::Timeline,
 };
 use media_steps::{ExportNames, MadeFile, StepOutcome};
+use platform_runtime::spawn;
 use proto::error::ErrorCode;
 use state_machine::path_claims::PathWriter;
 

@@ -20,6 +20,7 @@ use media_model::{
 };
 use media_sandbox::Workspace;
 use media_steps::Cut;
+use platform_runtime::spawn;
 use proto::error::ErrorCode;
 
 use super::{

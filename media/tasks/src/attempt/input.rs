@@ -1,11 +1,10 @@
 //! The files that a step reads.
 
-use media_library::{AssetRecord, StoredFile};
+use media_library::{AssetRecord, StoredFile, sources::Outline};
 use media_model::{
     Fault, FaultKind, asset::FileRole, info::MediaInfo, location::MediaInput, task::StepFile,
     timeline::Timeline,
 };
-use media_sources::Outline;
 use tokio::sync::watch;
 
 use super::{Attempt, keep};

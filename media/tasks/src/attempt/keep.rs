@@ -37,8 +37,12 @@
 use std::{path::PathBuf, time::Duration};
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use media_api::{Exemption, Permit, id};
-use media_library::{AssetRecord, Change, DrawnWatermarks, blobs::Blob, check_version};
+use media_library::{
+    AssetRecord, Change, DrawnWatermarks,
+    api::{Exemption, Permit, id},
+    blobs::Blob,
+    check_version,
+};
 use media_model::{
     Fault, FaultKind,
     asset::{Asset, AssetFile, AssetSource, AssetState, FileRole, NewAsset},

@@ -17,7 +17,7 @@ pub(super) async fn perform(
     work: &StepWork<'_>,
 ) -> Result<StepResults, Fault> {
     let (report, evidence) =
-        media_review::run(&attempt.tasks.parts.classifier, review, work).await?;
+        media_steps::review::run(&attempt.tasks.parts.classifier, review, work).await?;
 
     let mut results = StepResults::default();
     let asset = results.target_asset(attempt, task, step, (input, &work.source.info)).await?;

@@ -10,8 +10,10 @@ use media_model::{
     passage::{Excerpt, Passage, Placement, Scenes},
     step::Step,
 };
-use media_scenes::{MadePassage, MadeScenes, SceneWork};
-use media_speech::Words;
+use media_speech::{
+    Words,
+    scenes::{MadePassage, MadeScenes, SceneWork},
+};
 use media_steps::{Cut, MadeFile, StepOutcome, StepWork};
 
 use super::{
@@ -84,8 +86,8 @@ async fn find(
     let speech = &attempt.tasks.parts.speech;
     let work = SceneWork { video, speech, words, audience: audience.as_ref() };
     match &step.step {
-        Step::Split(split) => media_scenes::split(split, work).await,
-        Step::Highlights(highlights) => media_scenes::highlights(highlights, work).await,
+        Step::Split(split) => media_speech::scenes::split(split, work).await,
+        Step::Highlights(highlights) => media_speech::scenes::highlights(highlights, work).await,
         _ => Err(Fault::new(FaultKind::Unsupported, "this step finds no passages")),
     }
 }

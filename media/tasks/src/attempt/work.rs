@@ -3,9 +3,7 @@
 use std::{collections::BTreeMap, future::pending};
 
 use cluster_log::Update;
-use media_api::id;
-use media_inspect::HlsSource;
-use media_library::{Marks, StoredFile};
+use media_library::{Marks, StoredFile, api::id, sources::Outline};
 use media_model::{
     Fault, FaultKind,
     asset::{AssetSource, AssetState, FileRole},
@@ -17,9 +15,8 @@ use media_model::{
     timeline::Timeline,
 };
 use media_sandbox::Workspace;
-use media_sources::Outline;
 use media_speech::{TextWork, Words};
-use media_steps::{ExportNames, StepOutcome, StepWork};
+use media_steps::{ExportNames, StepOutcome, StepWork, inspect::HlsSource};
 use state_library::library::{Library, LibraryEvent};
 
 use super::{
@@ -393,7 +390,7 @@ async fn run(
         }
         Step::Inspect(inspect) => {
             let Outline { playlists, segments, .. } = &*input.file.outline;
-            media_inspect::run(inspect, HlsSource { playlists, segments }, work).await
+            media_steps::inspect::run(inspect, HlsSource { playlists, segments }, work).await
         }
         _ => media_steps::run(step, work).await,
     };

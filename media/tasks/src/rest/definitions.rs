@@ -1,7 +1,7 @@
 //! `/v1/templates` and `/v1/orchestrations`.
 
 use axum::{Json, extract::State};
-use media_api::{
+use media_library::api::{
     ApiRequest, Created, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson,
     LibraryRequestExt as _, PathParameters, Reply, schemas,
 };

@@ -3,7 +3,7 @@
 mod definitions;
 mod tasks;
 
-use media_api::Endpoints;
+use media_library::api::Endpoints;
 
 use crate::service::Tasks;
 

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use axum::{Json, extract::State, http::StatusCode, response::IntoResponse as _};
-use media_api::{
+use media_library::api::{
     ApiRequest, Created, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson,
     LibraryRequestExt as _, PathParameters, Reply, invalid, schemas,
 };

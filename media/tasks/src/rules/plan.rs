@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use media_library::playback::Playback;
 use media_model::{
     FieldError,
     encryption::Encryption,
@@ -14,7 +15,6 @@ use media_model::{
     task::{FileNames, NewStep, NewTask, Orchestration, TemplateKind},
     unit::Position,
 };
-use media_playback::Playback;
 use proto::error::ErrorCode;
 use serde::Serialize;
 use serde_json::{Map, Value};
@@ -310,11 +310,11 @@ pub(crate) fn check_step(step: &Step, export: Option<&FileNames>) -> Result<(), 
         Step::Subtitles(transcribe) => media_speech::check(transcribe)?,
         Step::Translate(translate) => media_speech::check_translation(translate)?,
         Step::Summary(summarize) => media_speech::check_summary(summarize)?,
-        Step::Dub(dub) => media_dubbing::check(dub)?,
-        Step::Inspect(inspect) => media_inspect::check(inspect)?,
-        Step::Split(split) => media_scenes::check_split(split)?,
-        Step::Highlights(highlights) => media_scenes::check_highlights(highlights)?,
-        Step::Review(review) => media_review::check(review)?,
+        Step::Dub(dub) => media_speech::dubbing::check(dub)?,
+        Step::Inspect(inspect) => media_steps::inspect::check(inspect)?,
+        Step::Split(split) => media_speech::scenes::check_split(split)?,
+        Step::Highlights(highlights) => media_speech::scenes::check_highlights(highlights)?,
+        Step::Review(review) => media_steps::review::check(review)?,
         _ => {}
     }
     let Some((adaptive, _)) = for_packager(step) else { return media_steps::check(step, export) };

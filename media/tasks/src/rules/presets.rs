@@ -19,9 +19,10 @@ const ADAPTIVE_HLS: u32 = 10;
 const SPRITES: u32 = 10;
 
 static TEMPLATES: LazyLock<Vec<Template>> = LazyLock::new(|| {
-    let (steps, inspect) = (media_steps::presets(), media_inspect::presets());
+    let (steps, inspect) = (media_steps::presets(), media_steps::inspect::presets());
     let found =
-        [media_speech::presets(), media_scenes::presets(), media_review::presets()].concat();
+        [media_speech::presets(), media_speech::scenes::presets(), media_steps::review::presets()]
+            .concat();
     let mut all = [steps, inspect, found, media_model::live::presets()].concat();
     all.sort_by_key(|template| template.number);
     all

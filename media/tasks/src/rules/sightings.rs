@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use media_sources::Object;
+use media_library::sources::Object;
 use proto::time::LogTime;
 use state_library::tasks::Mark;
 

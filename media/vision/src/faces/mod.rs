@@ -7,10 +7,10 @@ pub(crate) mod yunet;
 
 use std::path::PathBuf;
 
-use media_engines::{Engine, Installed};
 use media_model::{Fault, FaultKind};
 use media_sandbox::{
     Program, Sandbox, Workspace,
+    engines::{Engine, Installed},
     faces::{self as seeta, Face},
 };
 

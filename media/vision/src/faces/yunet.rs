@@ -9,12 +9,12 @@ use std::{
     io::{self, Write as _},
 };
 
-use media_engines::{Installed, Role};
 use media_model::Fault;
-use media_onnx::{Failure, Model, Runtime};
 use media_sandbox::{
     Program,
+    engines::{Installed, Role},
     faces::{self, FACES_MAX, Face},
+    onnx::{Failure, Model, Runtime},
 };
 
 use super::shapes;
@@ -45,7 +45,7 @@ const GRIDS: [(u32, [&str; 3]); 3] = [
 ];
 
 pub(crate) fn program(engine: &Installed, width: u32, height: u32) -> Result<Program, Fault> {
-    Ok(media_onnx::program(NAME, engine, &[engine.file(Role::Model)?], &[width, height]))
+    Ok(media_sandbox::onnx::program(NAME, engine, &[engine.file(Role::Model)?], &[width, height]))
 }
 
 /// Works until its input ends. The process is confined already.
@@ -60,7 +60,8 @@ pub(crate) fn work(arguments: &[OsString]) -> Result<(), Failure> {
     // Without any input, this is the engine's self-test.
     look(&mut model, &Image::black(32, 32), 0.0)?;
 
-    let mut frame = Image::black(media_onnx::number(width)?, media_onnx::number(height)?);
+    let mut frame =
+        Image::black(media_sandbox::onnx::number(width)?, media_sandbox::onnx::number(height)?);
     let mut last = None;
     let mut found = Vec::new();
     let mut repeats = 0;

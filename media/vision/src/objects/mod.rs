@@ -11,9 +11,12 @@ mod yolo;
 
 use std::path::PathBuf;
 
-use media_engines::{Engine, Installed};
 use media_model::{Fault, FaultKind};
-use media_sandbox::{Program, Sandbox, Workspace, faces::Face};
+use media_sandbox::{
+    Program, Sandbox, Workspace,
+    engines::{Engine, Installed},
+    faces::Face,
+};
 
 use crate::faces;
 
@@ -86,7 +89,8 @@ impl Detector {
         height: u32,
     ) -> Result<Vec<Vec<Face>>, Fault> {
         let numbers = [width, height, self.subject as u32];
-        let mut worker = media_onnx::program(worker::NAME, &self.engine, &[&self.model], &numbers);
+        let mut worker =
+            media_sandbox::onnx::program(worker::NAME, &self.engine, &[&self.model], &numbers);
         worker.readable.push(self.model.clone());
 
         let what = format!("the detector in {}", self.subject.key());

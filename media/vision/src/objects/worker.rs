@@ -9,8 +9,10 @@ use std::{
     io::{self, Write as _},
 };
 
-use media_onnx::{Failure, Model, Runtime, Tensor};
-use media_sandbox::faces::{self, Face};
+use media_sandbox::{
+    faces::{self, Face},
+    onnx::{Failure, Model, Runtime, Tensor},
+};
 
 use super::{Subject, yolo};
 use crate::{
@@ -32,11 +34,12 @@ pub(crate) fn work(arguments: &[OsString]) -> Result<(), Failure> {
     let [library, model, width, height, subject] = arguments else {
         return Err("a library, a model, a width, a height and a subject are expected".into());
     };
-    let is_for_people = media_onnx::number(subject)? == Subject::People as u32;
+    let is_for_people = media_sandbox::onnx::number(subject)? == Subject::People as u32;
     let subject = if is_for_people { Subject::People } else { Subject::Plates };
     let mut model = Runtime::load(library)?.model(&fs::read(model)?)?;
 
-    let mut frame = Image::black(media_onnx::number(width)?, media_onnx::number(height)?);
+    let mut frame =
+        Image::black(media_sandbox::onnx::number(width)?, media_sandbox::onnx::number(height)?);
     let canvas = Canvas::new(&model.input_shapes(), &frame)?;
     let mut last = None;
     let mut line = String::new();

@@ -1,8 +1,10 @@
 //! What the model cannot read: the scripts that it lacks, and the lines that it has failed at.
 
-use media_engines::{Engine, Role};
 use media_model::Fault;
-use media_sandbox::Sandbox;
+use media_sandbox::{
+    Sandbox,
+    engines::{Engine, Role},
+};
 
 use super::{Found, Purpose, found::OVERLAY_MS, ppocr, sighting::Sighting};
 

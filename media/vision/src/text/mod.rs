@@ -22,9 +22,9 @@ mod tests;
 mod tracker;
 pub(crate) mod worker;
 
-use media_engines::Engine;
 use media_model::{Fault, FaultKind};
-use media_sandbox::{Program, Workspace};
+use media_sandbox::{Program, Workspace, engines::Engine};
+use platform_runtime::spawn;
 
 pub use self::{
     area::Area,

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use media_onnx::{Failure, Model};
+use media_sandbox::onnx::{Failure, Model};
 
 use super::{
     Area,

@@ -1,6 +1,6 @@
 use std::ops::Range;
 
-use media_onnx::Failure;
+use media_sandbox::onnx::Failure;
 
 use super::{
     Area, Found, Legibility, Purpose, Search, ppocr,

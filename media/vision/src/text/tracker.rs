@@ -2,7 +2,7 @@
 
 use std::{collections::VecDeque, ops::Range};
 
-use media_onnx::Failure;
+use media_sandbox::onnx::Failure;
 
 use super::{
     Area,

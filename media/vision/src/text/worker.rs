@@ -6,10 +6,12 @@ use std::{
     io::{self, Write as _},
 };
 
-use media_engines::{Installed, Role};
 use media_model::Fault;
-use media_onnx::{Failure, Runtime, number};
-use media_sandbox::Program;
+use media_sandbox::{
+    Program,
+    engines::{Installed, Role},
+    onnx::{Failure, Runtime, number},
+};
 
 use super::{
     Area,
@@ -41,7 +43,12 @@ pub(crate) fn program(engine: &Installed, settings: Settings) -> Result<Program,
         engine.file(Role::Recognition)?,
         engine.file(Role::Characters)?,
     ];
-    Ok(media_onnx::program(NAME, engine, &files, &[width, height, detection_percent, votes]))
+    Ok(media_sandbox::onnx::program(
+        NAME,
+        engine,
+        &files,
+        &[width, height, detection_percent, votes],
+    ))
 }
 
 /// Works until its input ends. The process is confined already.

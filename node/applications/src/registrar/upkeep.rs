@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, io, path::PathBuf, sync::Arc, time::Duration};
 
 use cluster_log::Freshness;
-use conditions::Condition;
+use platform_runtime::{conditions::Condition, spawn};
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,

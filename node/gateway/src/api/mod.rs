@@ -11,7 +11,7 @@ use axum::extract::FromRef;
 use cluster_http::{ApiState, Authenticator, Clock};
 use cluster_log::LogClient;
 use im_server::Chat;
-use live_routes::LiveApi;
+use live_service::routes::LiveApi;
 use phone_service::PhoneService;
 use rooms_routes::RoomsApi;
 use rooms_signal::{

@@ -9,6 +9,7 @@ use hyper::{
     upgrade::{self, OnUpgrade},
 };
 use hyper_util::rt::TokioIo;
+use platform_runtime::spawn;
 use tokio::{io, sync::OwnedSemaphorePermit};
 
 use super::{ForwardError, count};

@@ -9,7 +9,7 @@ use cluster_http::{
     Authenticator, Caller, Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, Reply, Unread},
 };
-use platform_protojson::ProtoJson;
+use platform_http::protojson::ProtoJson;
 use serde_json::json;
 use tokio::sync::oneshot;
 

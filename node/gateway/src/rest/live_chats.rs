@@ -3,7 +3,7 @@
 use cluster_http::Error;
 use futures_util::future::BoxFuture;
 use im_server::Announcer;
-use live_routes::LiveChats;
+use live_service::routes::LiveChats;
 use proto::id::RoomName;
 use serde_json::Value;
 

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use axum::Router;
 use cluster_http::{Error, rest::Endpoints};
 use im_server::{Announcer, Chat};
-use rooms_agents::AgentService;
+use rooms_routes::agent_workers::AgentService;
 
 use self::live_chats::NodeLiveChats;
 use crate::GatewayState;
@@ -41,6 +41,6 @@ fn own_endpoints(
 ) -> Endpoints<()> {
     let chats = Arc::new(NodeLiveChats(Announcer::new(chat)));
     rooms_routes::endpoints(api.rooms_api.clone(), agents)
-        .merge(live_routes::endpoints(api.live_api.clone(), chats))
+        .merge(live_service::routes::endpoints(api.live_api.clone(), chats))
         .merge(config::endpoints(api))
 }

@@ -25,7 +25,7 @@ use cluster_http::{
     files::{FileAnswer, Files},
     rate_limit::Limits,
 };
-use descriptors::TimedSocket;
+use platform_runtime::descriptors::TimedSocket;
 use socket2::SockRef;
 use tokio::{
     io::{AsyncRead as _, Interest, ReadBuf},

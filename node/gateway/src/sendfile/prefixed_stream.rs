@@ -7,7 +7,7 @@ use std::{
 };
 
 use bytes::{Buf as _, Bytes};
-use descriptors::TimedSocket;
+use platform_runtime::descriptors::TimedSocket;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 /// Reads what was read before, then the connection.

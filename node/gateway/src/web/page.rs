@@ -8,6 +8,7 @@ use axum::{
 };
 use bytes::Bytes;
 use flate2::{Compression, bufread::GzEncoder};
+use platform_runtime::spawn;
 use rust_embed::RustEmbed;
 use tokio::sync::OnceCell;
 

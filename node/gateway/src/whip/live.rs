@@ -13,6 +13,7 @@ use axum::{
 use cluster_http::{Error, client_address};
 use live_core::name_rules::ClientApp;
 use parking_lot::{Mutex, MutexGuard};
+use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, Retry},
     id::{NodeId, StreamName},
@@ -21,10 +22,10 @@ use proto::{
 use rooms_signal::{
     node_api::{NodeError, ViewerMessage},
     streams::StreamClient,
-};
-use rooms_whip::{
-    offer::{OFFER_BYTES_MAX, ice_of, is_refused, parse_offer, restarted},
-    sdpfrag::write_fragment,
+    whip::{
+        offer::{OFFER_BYTES_MAX, ice_of, is_refused, parse_offer, restarted},
+        sdpfrag::write_fragment,
+    },
 };
 use tokio::{
     sync::{mpsc, oneshot},

@@ -27,10 +27,10 @@
 //! - Only the identity that began a session can change or end it. Any other valid token gets 404,
 //!   as if there were no such session.
 //!
-//! Codemap: [`rooms_whip`] parses bodies, pure; `track_selection` picks a viewer's tracks, pure;
-//! `session` is the task behind a resource (a session's URL), and `negotiation` its SDP state;
-//! `offered_tracks` and `refusal` build its tracks and errors; `sessions` is the registry; `live`
-//! serves publishers and viewers of live streams, on the node or edge that `host` describes;
+//! Codemap: [`rooms_signal::whip`] parses bodies, pure; `track_selection` picks a viewer's tracks,
+//! pure; `session` is the task behind a resource (a session's URL), and `negotiation` its SDP
+//! state; `offered_tracks` and `refusal` build its tracks and errors; `sessions` is the registry;
+//! `live` serves publishers and viewers of live streams, on the node or edge that `host` describes;
 //! `resource` routes requests to their node; `ice_servers` writes `Link` headers; `openapi`
 //! describes the routes; this file is HTTP.
 
@@ -59,6 +59,7 @@ use axum::{
     routing::{MethodRouter, patch, post},
 };
 use cluster_http::{Caller, Error, body, client_address};
+use platform_runtime::spawn;
 use proto::{
     error::ErrorCode,
     grant::ParticipantKind,
@@ -66,10 +67,12 @@ use proto::{
     media::Codec,
     room::model::NAME_BYTES_MAX,
 };
-use rooms_signal::node_api::NodeError;
-use rooms_whip::{
-    offer::{Direction, OFFER_BYTES_MAX, Offer, SdpError, parse_offer},
-    sdpfrag::{FRAGMENT_BYTES_MAX, Fragment, parse_fragment},
+use rooms_signal::{
+    node_api::NodeError,
+    whip::{
+        offer::{Direction, OFFER_BYTES_MAX, Offer, SdpError, parse_offer},
+        sdpfrag::{FRAGMENT_BYTES_MAX, Fragment, parse_fragment},
+    },
 };
 use serde::Deserialize;
 use tokio::{sync::oneshot, time::Instant};

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use cluster_http::Error;
 use proto::media::{MediaKind, Mid};
-use rooms_whip::sdpfrag::Fragment;
+use rooms_signal::whip::sdpfrag::Fragment;
 use tokio::time::Instant;
 
 use super::refusal::precondition_failed;

@@ -8,7 +8,7 @@ use proto::{
     room::Publication,
     unit::Bitrate,
 };
-use rooms_whip::offer::{Offer, OfferSection};
+use rooms_signal::whip::offer::{Offer, OfferSection};
 
 /// What the client sends, by section. Track ids that are missing or used twice are replaced.
 pub(super) fn sending(offer: &Offer) -> Vec<(Mid, String, MediaKind)> {

@@ -9,7 +9,7 @@ use axum::{
 };
 use cluster_http::{Error, body};
 use proto::id::NodeId;
-use rooms_whip::sdpfrag::FRAGMENT_BYTES_MAX;
+use rooms_signal::whip::sdpfrag::FRAGMENT_BYTES_MAX;
 
 use crate::{GatewayState, forward::ForwardError};
 

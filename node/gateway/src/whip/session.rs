@@ -9,13 +9,15 @@ use proto::{
     media::Mid,
     room::{Device, LeaveReason, Participant, RoomSettings, command::TokenDates},
 };
-use rooms_signal::node_api::{
-    AdminCall, ControlLoopRequest, Join, JoinedSession, Pc, PublishIntent, RosterEntry,
-    SessionEvent, SessionMessage,
-};
-use rooms_whip::{
-    offer::{Offer, ice_of, restarted},
-    sdpfrag::{Fragment, write_fragment},
+use rooms_signal::{
+    node_api::{
+        AdminCall, ControlLoopRequest, Join, JoinedSession, Pc, PublishIntent, RosterEntry,
+        SessionEvent, SessionMessage,
+    },
+    whip::{
+        offer::{Offer, ice_of, restarted},
+        sdpfrag::{Fragment, write_fragment},
+    },
 };
 use tokio::{
     sync::{mpsc, oneshot},

@@ -9,8 +9,10 @@ use proto::{
     media::{Codec, MediaKind, Source},
     room::{Participant, Publication},
 };
-use rooms_signal::node_api::{AdminAnswer, AdminCall};
-use rooms_whip::offer::Offer;
+use rooms_signal::{
+    node_api::{AdminAnswer, AdminCall},
+    whip::offer::Offer,
+};
 
 use super::refusal::{nothing_fits, nothing_published};
 use crate::GatewayState;

@@ -25,7 +25,7 @@ use cluster_http::{
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
 use im_server::{Chat, rest::ChatCaller};
-use media_api::LibraryJson;
+use media_library::api::LibraryJson;
 use proto::{error::ErrorCode, im::UserId, store::View};
 use state_calls::rosters::Rosters;
 use tokio::sync::Mutex;

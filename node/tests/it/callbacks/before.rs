@@ -151,7 +151,7 @@ fn a_back_end_is_asked_about_its_own_messages_unless_it_says_no_callbacks_which_
 #[test]
 fn the_status_and_the_test_are_for_back_ends_only_and_show_no_credentials() {
     simulate(async |world| {
-        world.log_also("notify_callbacks=trace");
+        world.log_also("im_notify::callbacks=trace");
         let backend = StandIn::start(|_| Answer::status(204)).await;
         let url = backend.url().replace("//", "//me:hush@") + "/?key=hush";
         let node =

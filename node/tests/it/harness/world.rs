@@ -11,13 +11,13 @@ use std::{
 };
 
 use cluster_raft::{Start, TimeSource};
-use conditions::Board;
 use futures_util::{
     FutureExt as _,
     future::{LocalBoxFuture, join_all},
 };
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle, PrometheusRecorder};
 use parking_lot::Mutex;
+use platform_runtime::conditions::Board;
 use proto::id::NodeId;
 use serde_json::{Value, json};
 use stoa::in_process::SimulatedCluster;
@@ -137,7 +137,7 @@ impl World {
         String::from_utf8_lossy(&self.log.0.lock()).into_owned()
     }
 
-    /// Logs more from now on, by directives such as `notify_sms=trace`.
+    /// Logs more from now on, by directives such as `im_notify::sms=trace`.
     pub(crate) fn log_also(&self, directives: &str) {
         (self.set_log_filter)(EnvFilter::new(format!("{LOG_FILTER},{directives}")));
     }

@@ -95,7 +95,9 @@ fn a_code_without_a_receipt_is_sent_once_more_by_the_next_carrier_after_twenty_s
 #[test]
 fn numbers_texts_and_codes_are_neither_on_disk_nor_in_the_log_and_the_list_hides_codes() {
     simulate(async |world| {
-        world.log_also("notify=trace,gateway=debug,im_server=debug,platform_http=debug");
+        world.log_also(
+            "im_notify=trace,gateway=debug,im_server=debug,platform_http=debug,cluster_http=debug",
+        );
         let keys = json!({ "codes": { "host": "chat.example.com" } });
         let (node, carrier) = node_with_carrier(world, keys).await;
         sign_up(&node, &carrier, NUMBER, "erin").await;

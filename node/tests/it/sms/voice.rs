@@ -18,7 +18,7 @@ struct VoiceNode<'a> {
 
 impl<'a> VoiceNode<'a> {
     async fn start(world: &'a World) -> Self {
-        world.log_also("notify_sms=trace,notify_carriers=trace");
+        world.log_also("im_notify::sms=trace,im_notify::carriers=trace");
         let texts = Carrier::of_texts("texts").await;
         let calls = Carrier::of_calls("calls").await;
         let keys = json!({

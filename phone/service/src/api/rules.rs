@@ -10,7 +10,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     room::model::NAME_BYTES_MAX,
 };
-use rooms_agents::livekit::dispatch_spec;
+use rooms_routes::agent_workers::livekit::dispatch_spec;
 use state_calls::agents::check_specs;
 use state_telephony::trunks::{PinDigest, RuleScope, Scope};
 

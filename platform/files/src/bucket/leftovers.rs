@@ -6,8 +6,8 @@
 
 use std::{collections::BTreeSet, io, sync::atomic::Ordering};
 
-use conditions::Condition;
 use hyper::Method;
+use platform_runtime::conditions::Condition;
 
 use super::{Bucket, failure::StoreError, xml};
 

@@ -12,6 +12,7 @@ use bytes::Bytes;
 use md5::{Digest as _, Md5};
 use object_store::{ObjectMeta, memory::InMemory};
 use parking_lot::Mutex;
+use platform_runtime::conditions;
 use proto::cluster::ClusterId;
 
 use super::{

@@ -16,7 +16,6 @@ use std::{
 
 use async_trait::async_trait;
 use bytes::Bytes;
-use conditions::{Condition, MINUTE};
 use futures_util::TryStreamExt as _;
 use hyper::{
     Method,
@@ -30,6 +29,7 @@ use object_store::{
     },
 };
 use parking_lot::Mutex;
+use platform_runtime::conditions::{Condition, MINUTE};
 use tokio::time::{Sleep, sleep, timeout};
 
 use super::{

@@ -9,6 +9,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use cluster_log::LogClient;
 use platform_auth::Reloadable;
+use platform_runtime::spawn;
 use proto::{
     id::{ParticipantSid, PeerId},
     room::Device,

@@ -15,6 +15,7 @@ use std::{
 use bytes::Bytes;
 use cluster_mesh::{Channel, LinkError, Mesh, NodeStream, Peers};
 use parking_lot::Mutex;
+use platform_runtime::spawn;
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, mpsc};

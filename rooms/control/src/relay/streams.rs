@@ -8,6 +8,7 @@ use std::{
 };
 
 use cluster_mesh::{Channel, FrameReceiver, FrameSender, Mesh, NodeStream, Peers};
+use platform_runtime::spawn;
 use prost::Message as _;
 use proto::{backoff::Backoff, id::NodeId};
 use sfu_shard::{

@@ -9,7 +9,7 @@ use cluster_http::{
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters},
 };
 use futures_util::future::join_all;
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{
     error::ErrorCode,
     id::{Identity, RoomName},

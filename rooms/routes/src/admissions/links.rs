@@ -18,7 +18,7 @@ use platform_auth::{
     invite_link::{self, Role, VALID_S_DEFAULT, VALID_S_MAX},
     lineage::{AccountSource, Lineage},
 };
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{
     error::ErrorCode,
     id::{Identity, RoomName},

@@ -12,7 +12,7 @@ use cluster_http::{
     Caller, Error, LowerRole,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
 };
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{
     error::ErrorCode,
     grant::ParticipantKind,

@@ -2,7 +2,7 @@
 
 use axum::extract::State;
 use cluster_http::endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters};
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::RoomName};
 use state_calls::board::{BoardAction, DocumentAction};
 

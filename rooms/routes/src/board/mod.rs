@@ -13,7 +13,7 @@ use cluster_http::{
     rest::per_identity,
 };
 use platform_auth::Claims;
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::RoomName};
 use state_calls::board::{
     self, Actor, BoardAction, BoardCommand, Boards, Outline, Page, PageView, Update,

@@ -13,6 +13,7 @@ use cluster_http::{
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Unread, Upload},
 };
 use futures_util::future::BoxFuture;
+use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,

@@ -1,7 +1,7 @@
 //! Conversion between the whiteboard's rows and its REST bodies.
 
 use cluster_http::Error;
-use platform_protojson::pb;
+use platform_http::protojson::pb;
 use state_calls::board::{Board, Contents, Document, Element, Kind, Page, PageView, Shape};
 
 const KINDS: [Kind; 7] = [

@@ -109,7 +109,7 @@ pub enum ControlLoopRequest {
     /// A request that is part of a sampled trace.
     Traced {
         /// The parent of its proposals' spans.
-        parent: platform_traces::Parent,
+        parent: platform_telemetry::traces::Parent,
         request: Box<Self>,
     },
 }
@@ -118,7 +118,7 @@ impl ControlLoopRequest {
     /// Carries the caller's trace through the queue, if it is sampled.
     #[must_use]
     pub fn in_current_trace(self) -> Self {
-        let parent = platform_traces::Parent::current();
+        let parent = platform_telemetry::traces::Parent::current();
         if parent.is_sampled() { Self::Traced { parent, request: Box::new(self) } } else { self }
     }
 }

@@ -12,6 +12,7 @@ use mio::{
     Events, Interest, Poll, Token, Waker,
     net::{TcpListener, TcpStream},
 };
+use platform_runtime::descriptors;
 use slab::Slab;
 
 use super::{AcceptedConnection, ShardInbox, shard_of};

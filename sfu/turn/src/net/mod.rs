@@ -12,6 +12,7 @@ use std::{
     time::Duration,
 };
 
+use platform_runtime::descriptors;
 use proto::time::LogTime;
 pub use relay_socket::local_routes;
 use tokio::{

@@ -6,6 +6,7 @@ use std::{
 };
 
 use metrics::{Counter, Gauge};
+use platform_runtime::descriptors;
 use socket2::SockRef;
 
 use super::{Shared, count};

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use descriptors::TimedSocket;
+use platform_runtime::{descriptors, descriptors::TimedSocket};
 use socket2::SockRef;
 use tokio::{
     io::AsyncReadExt as _,

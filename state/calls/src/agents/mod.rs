@@ -2,7 +2,7 @@
 //!
 //! A [`Dispatch`] is a room's request for an agent by name. For each [`Pool`] of workers with that
 //! name it yields a [`Job`], for the room or for each person. The log holds the pools, dispatches
-//! and jobs; workers and their load are soft state of `rooms-agents`. A worker gets a job's token
+//! and jobs; workers and their load are soft state of `rooms-routes`. A worker gets a job's token
 //! only after the log has assigned the job to it, so no job runs twice.
 //!
 //! These jobs are not those of [`state_machine::jobs`]: they run outside the nodes, and outlive the

@@ -1,7 +1,7 @@
 //! The webhooks `agent_job_started` and `agent_job_ended`, with LiveKit's `Job` as JSON.
 //!
 //! The outbox stores that JSON, and replay must give the same rows, so it is written here. It has
-//! the fields that `rooms-agents` gives a job in `ListDispatch`, and a scenario compares the two.
+//! the fields that `rooms-routes` gives a job in `ListDispatch`, and a scenario compares the two.
 
 use alloc::string::{String, ToString as _};
 

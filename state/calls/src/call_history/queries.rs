@@ -3,11 +3,11 @@
 use alloc::{format, string::String, vec::Vec};
 
 use proto::{
+    folding::{has_terms, terms_of},
     id::{ApplicationName, Identity, RoomName},
     im::UserId,
     store::View,
 };
-use state_folding::{has_terms, terms_of};
 use state_machine::{key, owned_room_table};
 
 use super::{

@@ -1,7 +1,10 @@
 //! The rows of makers, shown with join tokens, which a node in a test's process cannot make.
 
 use proto::store::{Direction, ScanControl, View as _, space};
-use state_cluster::joins::{self, JoinCommand, Joins, Token, TokenDigest};
+use state_cluster::{
+    joins::{self, JoinCommand, Joins, Token, TokenDigest},
+    operators::{OperatorCommand, Operators, Role},
+};
 use state_machine::{
     Domain as _,
     api_keys::{ApiKeyCommand, ApiKeys},
@@ -9,7 +12,6 @@ use state_machine::{
     endings::{self, Endings, Maker, Provenance},
     testing::Replica,
 };
-use state_operators::operators::{OperatorCommand, Operators, Role};
 use state_registry::DOMAINS;
 
 fn create_token(replica: &mut Replica, provenance: &Provenance, id: u8) {

@@ -14,13 +14,13 @@ use proto::{
     recorded_file::{RecordedFile, RecordingSource},
     time::LogTime,
 };
+use state_cluster::objects::{self, Objects};
 use state_machine::{
     blobs::{self, Blobs, Place},
     egress::Egresses,
     testing::Replica,
 };
 use state_registry::DOMAINS;
-use state_storage::objects::{self, Objects};
 
 use super::{
     CatalogEntry, FileKind, NewFile, OPEN_PARTS_MAX, Outcome, PartHeader, RecordingCommand,

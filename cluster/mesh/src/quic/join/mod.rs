@@ -16,6 +16,7 @@ use std::{
     time::Duration,
 };
 
+use platform_runtime::spawn;
 use proto::level::Level;
 use quinn::{Connection, ConnectionError, Endpoint, Incoming, SendStream, ServerConfig, VarInt};
 use tokio::{

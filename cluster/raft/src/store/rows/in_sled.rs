@@ -12,6 +12,7 @@ use std::{
     time::Duration,
 };
 
+use platform_runtime::background;
 use proto::store::{Direction, ScanControl};
 
 use super::{Change, as_changes};

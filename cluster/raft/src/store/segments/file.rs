@@ -15,6 +15,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use platform_runtime::background;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 

@@ -11,7 +11,10 @@ use std::{
     time::Duration,
 };
 
-use conditions::{Condition, MINUTE};
+use platform_runtime::{
+    background,
+    conditions::{Condition, MINUTE},
+};
 use proto::store::Direction;
 
 use super::{

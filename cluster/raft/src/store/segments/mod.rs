@@ -32,6 +32,7 @@ use std::{
 };
 
 use parking_lot::{Mutex, RwLock};
+use platform_runtime::background;
 use proto::store::{Direction, ScanControl};
 
 use self::{

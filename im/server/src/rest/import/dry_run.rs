@@ -6,7 +6,7 @@
 use axum::extract::State;
 use cluster_http::{Error, endpoint::ApiRequest};
 use im_core::requests;
-use platform_protojson::{ProtoJson, pb};
+use platform_http::protojson::{ProtoJson, pb};
 
 use super::{ImportBody, Importer, history, import_friends, import_groups, import_members};
 use crate::{

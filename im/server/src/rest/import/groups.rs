@@ -2,7 +2,7 @@
 
 use cluster_http::Error;
 use im_core::requests::{self, time};
-use platform_protojson::pb;
+use platform_http::protojson::pb;
 use proto::{
     im::{
         command::{ChatAction, NewChannel, NewGroup, OldChannel, OldGroup},

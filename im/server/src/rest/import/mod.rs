@@ -14,7 +14,7 @@ use cluster_http::{
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
 use im_core::requests::{self, output::member_failed, time};
-use platform_protojson::{ProtoJson, normalise::IgnoredKeys, pb};
+use platform_http::protojson::{ProtoJson, normalise::IgnoredKeys, pb};
 use proto::{
     error::ErrorCode,
     im::{

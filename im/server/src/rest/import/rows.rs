@@ -2,7 +2,7 @@
 
 use axum::http::request::Parts;
 use cluster_http::{Error, endpoint::ApiRequest, error::FieldError, json::type_name, rest::pairs};
-use platform_protojson::{
+use platform_http::protojson::{
     ProtoJson,
     normalise::{self, IgnoredKeys, Transport},
     pb,

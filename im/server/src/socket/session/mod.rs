@@ -40,6 +40,7 @@ use std::{pin::pin, sync::Arc, time::Duration};
 use cluster_http::rate_limit::SocketPermit;
 use cluster_log::EndingWatch;
 use futures_util::{FutureExt as _, StreamExt as _, stream::FuturesUnordered};
+use platform_runtime::spawn;
 use proto::{error::ErrorCode, time::LogTime};
 use rand::RngExt as _;
 use tokio::time::{Instant, sleep_until, timeout};

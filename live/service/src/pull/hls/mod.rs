@@ -20,6 +20,7 @@ use live_core::{
     mp4::OpenSegmentDemuxer,
     timeline::Timeline,
 };
+use platform_runtime::spawn;
 use proto::media::MediaKind;
 use reqwest::Url;
 use tokio::task::JoinSet;

@@ -19,6 +19,7 @@ use live_origin::record::{
     export::{self, Piece},
 };
 use platform_files::{Bucket, Creation};
+use platform_runtime::spawn;
 use proto::{
     egress::{
         self, Container, Egress, EgressCommand, ExportFault,

@@ -10,9 +10,10 @@ use live_origin::record::{
     Catalog, Guard, Label, OpenFile, Outline, Pieces, QueuedFile, RemoteFile, StoredFile,
 };
 use platform_files::disk;
+use platform_runtime::spawn;
 use proto::{recorded_file::RecordedFile, store::View, time::LogTime};
 use rooms_webhooks::WebhookKind;
-use state_storage::objects;
+use state_cluster::objects;
 use state_streams::{
     recordings::{
         self, CatalogEntry, FileKind, NewFile, Outcome, PartHeader, RecordingCommand, Upload,

@@ -11,6 +11,7 @@ use std::{
 use bytes::Bytes;
 use live_origin::record::{OpenFile, Progress};
 use parking_lot::Mutex;
+use platform_runtime::spawn;
 use proto::id::NodeId;
 use state_streams::recordings::{self, PartHeader, PartState, RecordingCommand};
 use tokio::{

@@ -11,6 +11,7 @@ use std::{
 
 use parking_lot::Mutex;
 use platform_files::disk;
+use platform_runtime::spawn;
 use tokio::{
     sync::{RwLock, RwLockWriteGuard},
     time::Instant,

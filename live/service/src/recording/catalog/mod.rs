@@ -19,16 +19,16 @@ use std::{fmt, io, sync::Arc};
 
 use cluster_log::LogClient;
 use cluster_mesh::{Channel, Mesh};
-use cluster_store::{BlobStore, Store};
+use cluster_store::{BlobStore, Store, peer_protocol::Peers};
 use live_origin::record::Recordings;
+use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError},
     store::View,
 };
 use rooms_webhooks::Webhooks;
-use state_storage::objects::Collection;
+use state_cluster::objects::Collection;
 use state_streams::recordings::{self, Outcome, RecordingCommand};
-use storage_peers::Peers;
 use tokio_util::sync::CancellationToken;
 
 use self::{growing::GrowingFiles, mirrors::Mirrors};

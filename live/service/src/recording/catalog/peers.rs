@@ -4,12 +4,13 @@ use std::{io, ops::Range, sync::Arc};
 
 use bytes::Bytes;
 use cluster_mesh::{Channel, LinkError, Mesh};
+use cluster_store::peer_protocol::Exchange;
 use futures_util::{StreamExt as _, stream};
 use live_origin::record::{Outline, Pieces, RemoteFile};
+use platform_runtime::spawn;
 use proto::error::ErrorCode;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use state_streams::recordings;
-use storage_peers::Exchange;
 
 use super::{ClusterCatalog, io_error};
 
@@ -44,13 +45,18 @@ pub(super) fn serve(catalog: &Arc<ClusterCatalog>, mesh: &Mesh) {
     let catalog = Arc::downgrade(catalog);
     let count_refusal =
         |_: &_| metrics::counter!("stoa_recording_mirror_failures_total").increment(1);
-    storage_peers::serve(mesh, Channel::Recordings, count_refusal, move |request, exchange| {
-        let catalog = catalog.upgrade();
-        async move {
-            let Some(catalog) = catalog else { return Ok(()) };
-            catalog.answer(request, exchange).await
-        }
-    });
+    cluster_store::peer_protocol::serve(
+        mesh,
+        Channel::Recordings,
+        count_refusal,
+        move |request, exchange| {
+            let catalog = catalog.upgrade();
+            async move {
+                let Some(catalog) = catalog else { return Ok(()) };
+                catalog.answer(request, exchange).await
+            }
+        },
+    );
 }
 
 impl ClusterCatalog {

@@ -10,8 +10,8 @@ use live_origin::record::{FileRetention, Recordings};
 use platform_files::{Bucket, Creation};
 use proto::{level::Rule, recorded_file::RecordedFile};
 use rooms_webhooks::WebhookKind;
+use state_cluster::objects;
 use state_machine::blobs;
-use state_storage::objects;
 use state_streams::recordings::{
     self, CatalogEntry, FileKind, Outcome, RecordingCommand, RecordingEvent, Upload,
 };

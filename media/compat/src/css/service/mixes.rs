@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use live_routes::egress_id;
+use live_service::routes::egress_id;
 use md5::{Digest as _, Md5};
 use proto::{
     egress::{Egress, EgressSpec},

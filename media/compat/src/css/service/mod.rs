@@ -7,12 +7,12 @@ use std::{sync::Arc, time::Duration};
 
 use cluster_http::{Error, Provenance, Reach};
 use live_core::name_rules::ApplicationRule;
-use live_routes::LiveApi;
 use live_service::{
     LiveService, TimedPulls, TimedRecordings,
     control::{StreamControl, Target},
+    routes::LiveApi,
 };
-use media_api::MediaContext;
+use media_library::api::MediaContext;
 use proto::{
     error::{ErrorCode, NodeError},
     id::StreamName,

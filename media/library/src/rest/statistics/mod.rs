@@ -6,13 +6,15 @@ mod query;
 mod sums;
 
 use axum::{Json, extract::State};
-use media_api::{ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, invalid};
 
 use self::{
     query::{PARAMETERS, Query},
     sums::PlayStatistics,
 };
-use crate::Library;
+use crate::{
+    Library,
+    api::{ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, invalid},
+};
 
 const SHOW: Endpoint<LibraryCaller> = Endpoint::get(
     "/v1/library/statistics",

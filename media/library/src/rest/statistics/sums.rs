@@ -2,7 +2,6 @@
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
-use media_api::Scope;
 use media_model::unit::{Seconds, Timestamp};
 use proto::{error::NodeError, store::View};
 use schemars::JsonSchema;
@@ -10,7 +9,7 @@ use serde::Serialize;
 use state_library::{library as rows, library::Plays};
 
 use super::Query;
-use crate::Library;
+use crate::{Library, api::Scope};
 
 /// Rows that one read loads, so that it does not keep a view of them for long.
 const READ_MAX: usize = 4_096;

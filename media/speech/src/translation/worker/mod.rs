@@ -16,8 +16,11 @@ use std::{
 };
 
 use media_model::Fault;
-use media_onnx::{Failure, Runtime};
-use media_sandbox::{Installed, Program, Workspace, launcher::BuiltIn};
+use media_sandbox::{
+    Installed, Program, Workspace,
+    launcher::BuiltIn,
+    onnx::{Failure, Runtime},
+};
 use serde::{Deserialize, Serialize};
 
 use self::{network::Network, tokenizer::Tokenizer};
@@ -57,7 +60,7 @@ pub(super) fn program(
     jobs: &[Job],
 ) -> Result<Program, Fault> {
     fs::write(workspace.path(JOBS), serde_json::to_vec(jobs).map_err(io::Error::from)?)?;
-    Ok(media_onnx::program(NAME, engine, &[], &[]))
+    Ok(media_sandbox::onnx::program(NAME, engine, &[], &[]))
 }
 
 /// The share that is done, if a line of the worker's log says that.

@@ -8,7 +8,7 @@
 
 use std::ops::RangeInclusive;
 
-use media_onnx::{Failure, Model, Tensor};
+use media_sandbox::onnx::{Failure, Model, Tensor};
 
 use super::tokenizer::SpecialTokens;
 

@@ -7,7 +7,7 @@
 use std::collections::HashMap;
 
 use media_model::language::mp4_language_code;
-use media_onnx::Failure;
+use media_sandbox::onnx::Failure;
 use prost::Message as _;
 
 use super::sentencepiece::{PieceModel, SPACE};

@@ -12,6 +12,7 @@ use media_model::{
     step::{ErasedBox, ErasedKind, PictureFilters},
 };
 use media_vision::text::{Area, Cue, OUTPUT, Purpose, SAMPLE_MS, Search};
+use platform_runtime::spawn;
 
 use crate::{
     plan::{

@@ -15,6 +15,7 @@ use media_vision::{
     faces::Detector,
     objects::{self, Subject},
 };
+use platform_runtime::spawn;
 
 use crate::{
     plan::{

@@ -8,7 +8,7 @@ use proto::{
     id::{Identity, RoomName},
     room::RoomSettings,
 };
-use rooms_agents::livekit::dispatch_spec;
+use rooms_routes::agent_workers::livekit::dispatch_spec;
 use rooms_signal::node_api::ControlLoopRequest;
 use serde::Deserialize as _;
 use state_calls::agents::{

@@ -17,7 +17,7 @@ use axum::{
 use cluster_http::{Caller, Error, Names, client_address::address, overloaded};
 use platform_auth::{AuthError, JOB_CLAIM, KeyGrant, KeySnapshot};
 use proto::id::RoomName;
-use rooms_agents::AgentService;
+use rooms_routes::agent_workers::AgentService;
 use state_calls::agents::{Job, JobKey, Presence};
 use tokio::time::{Instant, timeout};
 

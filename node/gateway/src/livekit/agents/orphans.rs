@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use platform_runtime::spawn;
 use proto::{
     id::{ParticipantSid, RoomName},
     room::LeaveReason,

@@ -10,7 +10,7 @@ use livekit_protocol as pb;
 use pb::server_message::Message as ServerMessage;
 use platform_auth::KeySnapshot;
 use proto::grant::Permission;
-use rooms_agents::{
+use rooms_routes::agent_workers::{
     AgentService, Connection, Order, Worker,
     livekit::{self, AGENT_PROTOCOL, Encoding, Incoming, Registration},
 };

@@ -13,6 +13,7 @@ use axum::{
 use cluster_http::{Caller, Error, Names, client_address::address};
 use livekit_protocol as pb;
 use platform_auth::KeySnapshot;
+use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, RoomName},
@@ -168,7 +169,7 @@ async fn join(
     visit: AuthorizedJoin,
 ) -> Result<mpsc::Sender<Arrival>, Error> {
     let shared = shared.clone();
-    let mut span = platform_traces::Span::child("join");
+    let mut span = platform_telemetry::traces::Span::child("join");
     span.set("stoa.room", &visit.room);
     let task = spawn::task(async move {
         let (events_tx, events) = mpsc::channel(shared.config.limits.events_max);

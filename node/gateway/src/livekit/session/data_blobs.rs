@@ -2,6 +2,7 @@
 //! session answers pings while the log is slow.
 
 use cluster_http::overloaded;
+use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,

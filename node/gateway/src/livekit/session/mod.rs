@@ -10,6 +10,7 @@ use cluster_log::EndingWatch;
 use livekit_protocol as pb;
 use pb::signal_response::Message as Response;
 use platform_auth::{KeySnapshot, Token};
+use platform_runtime::spawn;
 use prost::Message as _;
 use proto::{
     error::NodeError,

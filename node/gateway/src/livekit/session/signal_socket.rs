@@ -16,6 +16,7 @@ use futures_util::{
     stream::{SplitSink, SplitStream},
 };
 use livekit_protocol::signal_request::Message as Request;
+use platform_runtime::spawn;
 use rooms_signal::livekit::signal::decode_frame;
 use tokio::{
     sync::mpsc,

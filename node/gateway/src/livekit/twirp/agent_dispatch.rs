@@ -6,7 +6,7 @@ use proto::{
     id::RoomName,
     room::Reject,
 };
-use rooms_agents::livekit::{dispatch_info, dispatch_spec};
+use rooms_routes::agent_workers::livekit::{dispatch_info, dispatch_spec};
 use rooms_signal::livekit::convert::nanoseconds;
 use state_calls::agents::{AgentCommand, Agents, id_from};
 

@@ -1,6 +1,7 @@
 //! Tests of the egress endpoints.
 
 use cluster_log::LogClient;
+use platform_runtime::conditions;
 use reqwest::{Client, Method, header::HeaderMap};
 use serde_json::{Value, json};
 

@@ -7,7 +7,7 @@ use proto::{
     media::{Codec, Source},
     room::{Participant, model::Audience},
 };
-use rooms_whip::offer::parse_offer;
+use rooms_signal::whip::offer::parse_offer;
 
 use super::receiving;
 use crate::{

@@ -5,7 +5,7 @@ mod choice;
 mod endpoints;
 mod live;
 
-use rooms_whip::fixtures::SENDING;
+use rooms_signal::whip::fixtures::SENDING;
 
 /// The same, to receive.
 pub(super) fn receiving() -> String {

@@ -1,9 +1,11 @@
-//! Which messages a search means. Its terms match as substrings, as `state-folding` defines it.
+//! Which messages a search means. Its terms match as substrings, as `proto` defines it.
 
 use alloc::{string::String, vec::Vec};
 
-use proto::im::{Body, Content, Message, UserId, message::SystemMessage, query::Search};
-use state_folding::{has_terms, searchable, terms_of, without_marks};
+use proto::{
+    folding::{has_terms, searchable, terms_of, without_marks},
+    im::{Body, Content, Message, UserId, message::SystemMessage, query::Search},
+};
 
 /// The words and the sender that a search asks for.
 #[derive(Debug)]

@@ -22,7 +22,10 @@ use proto::{
     store::{Batch, Direction, Memory, ScanControl, View as _},
     time::LogTime,
 };
-use state_cluster::joins::{self, JoinCommand, Joins, Token, TokenDigest};
+use state_cluster::{
+    joins::{self, JoinCommand, Joins, Token, TokenDigest},
+    operators::{self, Change, OperatorCommand, Operators, Role},
+};
 use state_library::library::{self, Library, LibraryCommand};
 use state_machine::{
     State,
@@ -34,7 +37,6 @@ use state_machine::{
     restore,
     testing::Replica,
 };
-use state_operators::operators::{self, Change, OperatorCommand, Operators, Role};
 use state_registry::DOMAINS;
 use state_streams::stream_bans::{self, StreamBanCommand, StreamBans, Target};
 

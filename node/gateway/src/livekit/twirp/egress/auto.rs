@@ -4,10 +4,11 @@
 use std::pin::Pin;
 
 use cluster_http::{Caller, Error, Provenance};
-use live_routes::egress_id;
+use live_service::routes::egress_id;
 use livekit_protocol as pb;
 use phone_service::{EgressMaker, RoomEgresses};
 use platform_auth::KeyGrant;
+use platform_runtime::spawn;
 use proto::{
     egress::{AutoEgress, EgressCommand, Layout, Selection, command::EgressAction},
     id::RoomName,

@@ -17,7 +17,7 @@ mod web;
 mod webhooks;
 
 use cluster_http::Error;
-use live_routes::egress_id;
+use live_service::routes::egress_id;
 use livekit_protocol as pb;
 use proto::{
     egress::{Egress, EgressSpec, Target, command::StreamNaming},

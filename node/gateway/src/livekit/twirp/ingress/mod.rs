@@ -3,7 +3,7 @@
 #[cfg(test)]
 mod tests;
 
-use live_routes::{IngestUrl, ingress_id, stream_key};
+use live_service::routes::{IngestUrl, ingress_id, stream_key};
 use livekit_protocol as pb;
 use proto::{
     id::RoomName,

@@ -1,0 +1,59 @@
+//! Values as the REST API writes them.
+
+use im_core::requests::output;
+use platform_http::protojson::pb::{self, Json};
+use proto::{
+    im::{Answer, Content, Query, QueryKind},
+    store::View,
+    time::LogTime,
+};
+use serde_json::{Value, json};
+
+/// Milliseconds since 1970, as a string.
+pub(crate) fn time(at: LogTime) -> String {
+    at.0.to_string()
+}
+
+/// A message of the schema.
+pub(crate) fn wire(message: &impl Json) -> Value {
+    let bytes = message.to_bytes().unwrap_or_default();
+    serde_json::from_slice(&bytes).unwrap_or_default()
+}
+
+/// What a back end would be told, whatever has expired by now.
+pub(crate) fn ask(rows: &dyn View, kind: QueryKind) -> Option<Answer> {
+    state_chat::query(rows, LogTime(0), &Query { viewer: None, kind }).ok()
+}
+
+/// The body of the response that has an answer.
+pub(crate) fn response(answer: Option<&Answer>, about: &str) -> Value {
+    let body = answer.and_then(|answer| output::answer(answer, about));
+    let Value::Object(frame) = wire(&pb::ServerFrame { body, ..pb::ServerFrame::default() }) else {
+        return Value::Null;
+    };
+    frame.into_iter().next().map(|(_, body)| body).unwrap_or_default()
+}
+
+/// A content that the person has sent.
+pub(crate) fn own_content(content: &Content) -> Value {
+    let mut content = wire(&output::content(content));
+    leave_out_merged_items(&mut content);
+    content
+}
+
+/// The items of a merged message are what others have written. Only their number stays.
+pub(crate) fn leave_out_merged_items(content: &mut Value) {
+    if let Some(Value::Object(merged)) = content.get_mut("merged")
+        && let Some(Value::Array(items)) = merged.remove("items")
+    {
+        merged.insert("itemsLeftOut".into(), json!(items.len()));
+    }
+}
+
+/// Adds fields to an object.
+pub(crate) fn with_fields(mut object: Value, fields: Value) -> Value {
+    if let (Value::Object(object), Value::Object(fields)) = (&mut object, fields) {
+        object.extend(fields);
+    }
+    object
+}

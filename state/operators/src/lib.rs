@@ -1,9 +1,0 @@
-//! The replicated domains of operators.
-//!
-//! `state-machine` says what a domain is, and `state-registry` lists them all. This crate has no
-//! I/O, clock or randomness.
-#![no_std]
-extern crate alloc;
-
-pub mod audit_log;
-pub mod operators;

@@ -1,8 +1,0 @@
-//! The replicated domains of the store of bytes.
-//!
-//! `state-machine` says what a domain is, and `state-registry` lists them all. This crate has no
-//! I/O, clock or randomness.
-#![no_std]
-extern crate alloc;
-
-pub mod objects;
