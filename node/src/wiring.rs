@@ -175,7 +175,7 @@ async fn start_store(
         cluster_store::refuse_unmounted(&settings, log).await?;
     }
 
-    let store = Store::start(settings, log, &cluster.mesh())?;
+    let store = Store::start::<state_chat::files::Files>(settings, log, &cluster.mesh())?;
     let startup = startup::finish(join, &store, cluster, &shared.reason_to_wait);
     Ok((store, startup))
 }

@@ -22,8 +22,8 @@ pub(crate) const PARTS: &[Part] = &[
             "node/gateway/",
             "node/", "state/machine/src/standing", "state/calls/src/shares/",
             "state/machine/src/makers.", "platform/auth/src/viewing.", "state/registry/",
-            "state/calls/", "state/chat-services/", "state/cluster/", "state/library/",
-            "state/cluster/", "state/cluster/", "state/streams/", "state/chat-effects/",
+            "state/calls/", "state/chat/", "state/cluster/", "state/library/",
+            "state/cluster/", "state/cluster/", "state/streams/", "state/chat/",
         ],
         scenarios: &[
             "e2e/api.", "e2e/call.", "e2e/chat.", "e2e/check.", "e2e/generated-clients.",
@@ -208,7 +208,7 @@ pub(crate) const PARTS: &[Part] = &[
             "cluster/operators/", "state/cluster/src/operators/", "state/cluster/src/audit_log/",
             "state/machine/src/operator_table.",
             "node/src/operator.", "node/src/setup_link.", "im/server/src/oidc/",
-            "state/chat-services/src/oidc_bindings/", "web/src/messages/account/",
+            "state/chat/src/oidc_bindings/", "web/src/messages/account/",
             "web/src/console", "web/src/core/", "web/src/style/",
             "web/src/words/", "platform/http/src/oidc/", "platform/outbound/", "platform/http/src/password/",
         ],
@@ -221,13 +221,13 @@ pub(crate) const PARTS: &[Part] = &[
         name: "chat",
         sources: &[
             "im/", "state/chat/", "proto/src/folding/", "proto/src/im", "state/machine/src/chat",
-            "state/chat-services/src/chat_invitations/", "state/machine/src/call_message.",
+            "state/chat/src/chat_invitations/", "state/machine/src/call_message.",
             "state/machine/src/erasure_table.", "state/registry/personal_data.",
-            "state/chat-services/src/exports/", "platform/http/src/password/", "platform/http/src/protojson/",
-            "state/chat-services/src/reports/", "node/src/search_index.", "proto/schema/",
-            "im/server/src/viewers.", "state/chat-services/src/erasures/",
-            "state/chat-services/src/audience.", "state/chat-services/src/gifts/",
-            "state/chat-services/src/envelopes/",
+            "state/chat/src/exports/", "platform/http/src/password/", "platform/http/src/protojson/",
+            "state/chat/src/reports/", "node/src/search_index.", "proto/schema/",
+            "im/server/src/viewers.", "state/chat/src/erasures/",
+            "state/chat/src/audience.", "state/chat/src/gifts/",
+            "state/chat/src/envelopes/",
         ],
         scenarios: &[
             "e2e/chat.", "e2e/chat/", "e2e/guides/chat-app.", "e2e/guides/from-slack.",
@@ -266,7 +266,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "files",
         sources: &[
-            "im/server/src/files/", "state/chat-effects/src/files/", "platform/formats/", "node/src/files.",
+            "im/server/src/files/", "state/chat/src/files/", "platform/formats/", "node/src/files.",
             "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
             "platform/runtime/src/worker.rs/",
         ],
@@ -275,7 +275,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "push",
         sources: &[
-            "im/notify/src/push/", "im/notify/src/providers/", "state/chat-services/src/push/",
+            "im/notify/src/push/", "im/notify/src/providers/", "state/chat/src/push/",
             "platform/outbound/", "state/machine/src/web_push.",
         ],
         scenarios: &["e2e/live/details.", "e2e/push/", "e2e/reference."],
@@ -283,7 +283,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "callbacks",
         sources: &[
-            "im/notify/src/callbacks/", "platform/outbound/", "state/chat-effects/src/callbacks/",
+            "im/notify/src/callbacks/", "platform/outbound/", "state/chat/src/callbacks/",
             "state/machine/src/callback_", "im/server/src/review/",
         ],
         scenarios: &["e2e/callbacks/", "e2e/live/control.", "e2e/reference."],
@@ -291,7 +291,7 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "sms",
         sources: &[
-            "im/notify/src/sms/", "im/notify/src/carriers/", "state/chat-services/src/sms/", "platform/outbound/",
+            "im/notify/src/sms/", "im/notify/src/carriers/", "state/chat/src/sms/", "platform/outbound/",
         ],
         scenarios: &["e2e/reference.", "e2e/sms/"],
     },
@@ -321,7 +321,7 @@ pub(crate) const PARTS: &[Part] = &[
             "web/src/player/", "web/src/core/", "web/src/style/", "web/src/words/", "web/src/chat/",
             "live/service/src/routes/api/viewing.", "im/server/src/viewers.", "platform/auth/src/viewing.",
             "live/service/src/routes/posters.", "live/service/src/routes/stream_links.",
-            "state/streams/src/chat_moderation/", "im/server/src/live_moderation.",
+            "state/chat/src/chat_moderation/", "im/server/src/live_moderation.",
         ],
         scenarios: &[
             "e2e/jobs/live.", "e2e/live/details.", "e2e/live/watch", "e2e/livechat.",

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use proto::{
-    im::{ChatCommand, CommandOutput, Reject},
+    im::Reject,
     store::{Batch, Memory},
     time::LogTime,
 };
+use state_chat::model::{ChatCommand, CommandOutput};
 
 use super::{
     EventCounts, Script, StateMachine, model_clients::ModelClients, transcript::Transcript,

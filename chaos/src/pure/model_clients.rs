@@ -8,17 +8,20 @@ use std::{
 
 use proto::{
     im::{
-        Actor, ChatAction, ChatCommand, ClientKey, Content, ConversationId, Credential, GroupId,
-        GroupKind, MessageOptions, Platform, Role, Sequence, SessionId, Settings, UserId,
+        ClientKey, ConversationId, Credential, GroupId, Platform, Role, Sequence, SessionId,
+        Settings, UserId,
         account::{AccountState, ContactRules, DevicePolicy, FriendRule, RefreshHash},
-        command::{
-            AccountAction, ConversationAction, FriendGroupAction, GroupAction, GroupChange, Login,
-            MessageAction, NewGroup, RelationAction, Send, SettingsChange,
-        },
-        group::{GroupInfo, GroupRules, InviteRule, JoinRule},
-        message::{Mentions, RemovalReason},
     },
     time::LogTime,
+};
+use state_chat::model::{
+    Actor, ChatAction, ChatCommand, Content, GroupKind, MessageOptions,
+    command::{
+        AccountAction, ConversationAction, FriendGroupAction, GroupAction, GroupChange, Login,
+        MessageAction, NewGroup, RelationAction, Send, SettingsChange,
+    },
+    group::{GroupInfo, GroupRules, InviteRule, JoinRule},
+    message::{Mentions, RemovalReason},
 };
 
 use super::transcript::Transcript;

@@ -4,19 +4,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{
-    im::{
-        Actor, Answer, Body, ChatAction, ChatCommand, ChatEvent, ChatReply, ClientKey,
-        CommandOutput, ConversationId, GroupId, Message, Query, QueryKind, Sequence, UserId,
-        command::ConversationAction, query::PageOf,
-    },
+    im::{ClientKey, ConversationId, GroupId, Sequence, UserId},
     store::{Direction, View},
     time::LogTime,
+};
+use state_chat::model::{
+    Actor, Answer, Body, ChatAction, ChatCommand, ChatEvent, ChatReply, CommandOutput, Message,
+    Query, QueryKind, command::ConversationAction, query::PageOf,
 };
 
 use crate::fault::{Fault, require};
 
 /// The largest page.
-const PAGE: usize = proto::im::limit::PAGE_MAX;
+const PAGE: usize = state_chat::model::limit::PAGE_MAX;
 
 /// One conversation as clients observed it.
 #[derive(Clone, Debug, Default)]

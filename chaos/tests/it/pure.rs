@@ -5,9 +5,10 @@ use chaos::{
     pure::{Calls, Chat, EventCounts, StateMachine, simulate},
 };
 use proto::{
-    im::{ChatEvent, CommandOutput, Reject, Sequence},
+    im::{Reject, Sequence},
     store::{Batch, Memory},
 };
+use state_chat::model::{ChatEvent, CommandOutput};
 
 const COMMANDS: usize = 2_000;
 

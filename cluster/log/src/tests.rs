@@ -11,8 +11,8 @@ use proto::{
     room::{Reject, RoomCommand, RoomSettings, command::RoomAction},
     time::LogTime,
 };
-use state_chat_services::chat_invitations::calls;
-use state_machine::{Domain, Transaction, chat::Chat, rooms::Rooms};
+use state_chat::{chat_invitations::calls, domain::Chat, model};
+use state_machine::{Domain, Transaction, rooms::Rooms};
 use state_registry::DOMAINS;
 
 use crate::{
@@ -136,8 +136,11 @@ async fn the_leader_submits_what_is_due() {
     assert_eq!(rooms.state().rooms.count(), 0);
 }
 
-fn as_ada(action: im::ChatAction) -> im::ChatCommand {
-    im::ChatCommand { actor: im::Actor::Backend { user: Some("ada".try_into().unwrap()) }, action }
+fn as_ada(action: model::ChatAction) -> model::ChatCommand {
+    model::ChatCommand {
+        actor: model::Actor::Backend { user: Some("ada".try_into().unwrap()) },
+        action,
+    }
 }
 
 fn conversation() -> im::ConversationId {
@@ -145,31 +148,31 @@ fn conversation() -> im::ConversationId {
     im::ConversationId::between(&ada, &bob).unwrap()
 }
 
-fn message(key: u8, content: im::Content) -> Box<im::command::Send> {
+fn message(key: u8, content: model::Content) -> Box<model::command::Send> {
     let key = im::ClientKey([key; 16]);
-    let options = im::MessageOptions::default();
-    Box::new(im::command::Send { conversation: conversation(), key, content, options })
+    let options = model::MessageOptions::default();
+    Box::new(model::command::Send { conversation: conversation(), key, content, options })
 }
 
-fn hello() -> im::Content {
-    im::Content::Text { text: "hello".into() }
+fn hello() -> model::Content {
+    model::Content::Text { text: "hello".into() }
 }
 
 /// A log with two accounts and one message.
 async fn start_chat() -> (Arc<MemoryLog>, LogClient) {
     let (memory, log) = start();
     for user in ["ada", "bob"] {
-        let action = im::command::AccountAction::Create {
+        let action = model::command::AccountAction::Create {
             key: im::ClientKey::default(),
             credential: im::Credential::External,
             profile: Box::default(),
             rules: im::account::ContactRules::default(),
         };
-        let action = im::ChatAction::Account { user: user.try_into().unwrap(), action };
-        let command = im::ChatCommand { actor: im::Actor::Backend { user: None }, action };
+        let action = model::ChatAction::Account { user: user.try_into().unwrap(), action };
+        let command = model::ChatCommand { actor: model::Actor::Backend { user: None }, action };
         log.submit::<Chat>(&command).await.unwrap();
     }
-    log.submit::<Chat>(&as_ada(im::ChatAction::Send(message(1, hello())))).await.unwrap();
+    log.submit::<Chat>(&as_ada(model::ChatAction::Send(message(1, hello())))).await.unwrap();
     (memory, log)
 }
 
@@ -177,7 +180,7 @@ async fn start_chat() -> (Arc<MemoryLog>, LogClient) {
 async fn a_full_disk_refuses_a_message_on_every_way_into_the_log() {
     let (memory, log) = start_chat().await;
     let mut chat = Subscription::<Chat, ()>::new(&log);
-    let send = as_ada(im::ChatAction::Send(message(2, hello())));
+    let send = as_ada(model::ChatAction::Send(message(2, hello())));
     let is_refusal = |submitted: Submitted<Chat>| {
         matches!(
             submitted,
@@ -209,12 +212,13 @@ async fn reading_deleting_and_calls_go_on_while_the_disk_is_full() {
     memory.set_out_of_space(true);
 
     let seq = im::Sequence(1);
-    let read = im::command::ConversationAction::Read { seq };
-    let recall = im::command::MessageAction::Withdraw { how: im::message::RemovalReason::Recalled };
+    let read = model::command::ConversationAction::Read { seq };
+    let recall =
+        model::command::MessageAction::Withdraw { how: model::message::RemovalReason::Recalled };
     for action in [
-        im::ChatAction::Conversation { conversation: conversation(), action: read },
-        im::ChatAction::Message { conversation: conversation(), seq, action: recall },
-        im::ChatAction::Send(message(2, calls::message_content(true, None))),
+        model::ChatAction::Conversation { conversation: conversation(), action: read },
+        model::ChatAction::Message { conversation: conversation(), seq, action: recall },
+        model::ChatAction::Send(message(2, calls::message_content(true, None))),
     ] {
         log.submit::<Chat>(&as_ada(action)).await.unwrap();
     }
@@ -225,7 +229,7 @@ async fn reading_deleting_and_calls_go_on_while_the_disk_is_full() {
 async fn a_message_that_was_scheduled_before_the_disk_filled_is_sent() {
     let (memory, log) = start_chat().await;
     let at = log.log_time() + Duration::from_mins(5);
-    let schedule = |key| as_ada(im::ChatAction::Schedule { send: message(key, hello()), at });
+    let schedule = |key| as_ada(model::ChatAction::Schedule { send: message(key, hello()), at });
     log.submit::<Chat>(&schedule(2)).await.unwrap();
 
     memory.set_out_of_space(true);
@@ -233,8 +237,9 @@ async fn a_message_that_was_scheduled_before_the_disk_filled_is_sent() {
     pass(Duration::from_mins(6)).await;
 
     // Only a message that exists can be recalled.
-    let action = im::command::MessageAction::Withdraw { how: im::message::RemovalReason::Recalled };
+    let action =
+        model::command::MessageAction::Withdraw { how: model::message::RemovalReason::Recalled };
     let recall =
-        im::ChatAction::Message { conversation: conversation(), seq: im::Sequence(2), action };
+        model::ChatAction::Message { conversation: conversation(), seq: im::Sequence(2), action };
     log.submit::<Chat>(&as_ada(recall)).await.unwrap();
 }

@@ -9,9 +9,11 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
 };
-use state_chat_effects::files::Variant;
 use state_cluster::objects::{Object, ObjectId, Part, Record};
-use state_machine::blobs::{BlobCommand, Blobs, Place};
+use state_machine::{
+    blobs::{BlobCommand, Blobs, Place},
+    chat_files::Variant,
+};
 use tokio::{
     fs::{self, File},
     time::timeout,

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use state_cluster::objects::Collection;
 
 /// The row of a file in chat lists no more nodes.
-const COPIES_MAX: usize = state_chat_effects::files::NODES_MAX;
+const COPIES_MAX: usize = state_machine::chat_files::NODES_MAX;
 /// Two nodes cannot write while one is down, but a second copy still saves the files.
 const COPIES_USUAL_MIN: usize = 2;
 /// Longer times were meant as milliseconds.

@@ -503,7 +503,7 @@ pub fn is_part_of_backups(folder: &Path) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use state_chat_effects::files::Variant;
+    use state_machine::chat_files::Variant;
 
     use super::*;
 

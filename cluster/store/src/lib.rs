@@ -24,6 +24,7 @@ mod config;
 mod departure;
 mod disk_watch;
 mod failures;
+mod file_domain;
 mod folder;
 mod local_copy;
 mod machine;
@@ -59,6 +60,7 @@ pub use self::{
     config::{Config, Settings, VolumeSettings},
     departure::{HandOver, RemovalHold},
     failures::{Failure, Operation},
+    file_domain::FileDomain,
     folder::{FolderError, copy_path, is_part_of_backups, own_folder, stems_in},
     local_copy::CachedCopy,
     own_volumes::{AT_RESERVE, refuse_unmounted},
@@ -104,6 +106,7 @@ struct Shared {
 struct LocalNode {
     id: NodeId,
     log: LogClient,
+    pub(crate) submit_for_file: file_domain::Submit,
     mesh: Mesh,
     /// For requests that move no bytes.
     peers: Peers,
@@ -129,10 +132,15 @@ impl Store {
     ///
     /// # Errors
     /// A folder cannot be written, or is another node's.
-    pub fn start(settings: Settings, log: &LogClient, mesh: &Mesh) -> Result<Self, FolderError> {
+    pub fn start<F: FileDomain>(
+        settings: Settings,
+        log: &LogClient,
+        mesh: &Mesh,
+    ) -> Result<Self, FolderError> {
         let node = Arc::new(LocalNode {
             id: log.node(),
             log: log.clone(),
+            submit_for_file: file_domain::submit::<F>,
             mesh: mesh.clone(),
             peers: Peers::new(mesh.clone(), cluster_mesh::Channel::Storage),
             presence: Presence::new(),
@@ -168,7 +176,7 @@ impl Store {
 
         failures::register_metrics();
         peers::serve(&store);
-        upkeep::start(&store);
+        upkeep::start::<F>(&store);
         Ok(store)
     }
 

@@ -10,9 +10,12 @@ use cluster_mesh::{Channel, LinkError};
 use platform_files::tus::Chunk;
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
-use state_chat_effects::files::{self, Address, FileId, Variant};
 use state_cluster::objects::{Collection, Object, ObjectId, Part, PartName, Record};
-use state_machine::blobs::Place;
+use state_machine::{
+    blobs::Place,
+    chat_files,
+    chat_files::{Address, FileId, Variant},
+};
 use tokio::time::timeout;
 
 use crate::{
@@ -34,7 +37,7 @@ pub enum FilesRequest {
     /// A piece of a copy that has `bytes`.
     Read { address: Address, bytes: u64, range: Range<u64> },
     /// Asks the node to fetch a copy from this one.
-    Copy { file: FileId, parts: Vec<files::Part> },
+    Copy { file: FileId, parts: Vec<chat_files::Part> },
     /// Answered by the `Option<Part>` that the back end is reviewing.
     InReview { file: FileId },
     /// Answered by the node's free space and failures.
@@ -136,7 +139,7 @@ pub(crate) async fn copy(
 
     if let Some(file) = id.file() {
         // A copy needs no media type.
-        let with_type = |&Part { variant, bytes, sha256 }: &Part| files::Part {
+        let with_type = |&Part { variant, bytes, sha256 }: &Part| chat_files::Part {
             variant,
             mime: String::new(),
             bytes,

@@ -17,7 +17,7 @@ use proto::{
     level::Rule,
 };
 use state_cluster::objects::{self, Collection, ObjectId, PartName, Record};
-use state_machine::Domain;
+use state_machine::{Domain, chat_files::FileCommand};
 use tokio::time::timeout;
 
 use crate::{
@@ -260,6 +260,12 @@ impl Volume {
         let applied = timeout(APPLIED_WITHIN, self.node.log.submit_until_applied::<D>(command));
         applied.await.map_err(|_| ErrorCode::NoLeader)??;
         Ok(())
+    }
+
+    /// As [`Self::submit`], for a file of chat.
+    pub(crate) async fn submit_for_file(&self, command: &FileCommand) -> Result<(), NodeError> {
+        let applied = timeout(APPLIED_WITHIN, (self.node.submit_for_file)(&self.node.log, command));
+        applied.await.map_err(|_| ErrorCode::NoLeader)?
     }
 
     pub(crate) fn record_failure(&self, id: &ObjectId, operation: Operation, cause: &impl Display) {

@@ -5,11 +5,9 @@
 
 use bytes::Bytes;
 use cluster_http::Error;
-use proto::{
-    id::NodeId,
-    im::{Answer, ChatCommand, ChatEvent, ChatReply, Query, reject::Reject},
-};
+use proto::{id::NodeId, im::reject::Reject};
 use rooms_signal::node_api::NodeError;
+use state_chat::model::{Answer, ChatCommand, ChatEvent, ChatReply, Query};
 use tokio::sync::{mpsc, oneshot};
 
 pub use super::resume_buffer::in_flight::InFlight;

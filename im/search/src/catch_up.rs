@@ -6,10 +6,10 @@
 use std::ops::RangeInclusive;
 
 use proto::{
-    im::{Body, ConversationId, Sequence},
+    im::{ConversationId, Sequence},
     time::LogTime,
 };
-use state_chat::ConversationExtent;
+use state_chat::{ConversationExtent, model::Body};
 
 use crate::{
     feed::BATCH_BYTES,

@@ -285,7 +285,7 @@ fn commit_label(hasher: IdHasher, complete_before: LogTime) -> String {
 
 /// The version of folding: the normalisation of text, such as of its case, before terms are made.
 fn folding_label() -> String {
-    let (rules, unicode) = state_chat::FOLDING_VERSION;
+    let (rules, unicode) = proto::folding::VERSION;
     format!("folding {rules}.{unicode}")
 }
 

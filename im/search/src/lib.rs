@@ -30,13 +30,13 @@ mod upkeep;
 use std::{io, sync::Arc};
 
 use proto::{
-    im::{
-        Reject, UserId,
-        query::{Search, SearchResults},
-    },
+    im::{Reject, UserId},
     store::View,
 };
-use state_chat::SearchMethod;
+use state_chat::{
+    SearchMethod,
+    model::query::{Search, SearchResults},
+};
 
 use self::{candidates::CompleteIndex, feed::Shared, upkeep::UpkeepTask};
 pub use self::{

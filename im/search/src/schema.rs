@@ -2,7 +2,8 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use proto::im::{ConversationId, Message, UserId};
+use proto::im::{ConversationId, UserId};
+use state_chat::model::Message;
 use tantivy::schema::{
     FAST, Field, INDEXED, IndexRecordOption, Schema, TextFieldIndexing, TextOptions,
 };

@@ -5,7 +5,8 @@ use std::{
     sync::Arc,
 };
 
-use proto::im::{Body, Message, Sequence};
+use proto::im::Sequence;
+use state_chat::model::{Body, Message};
 use tantivy::{
     BitSet, DocId, Score, SegmentReader, TantivyError,
     index::SegmentId,

@@ -7,9 +7,10 @@ use im_core::{
 };
 use proto::{
     id::RoomName,
-    im::{ChatAction, ChatCommand, LiveChatAction, LiveChatId},
+    im::{LiveChatAction, LiveChatId},
 };
 use serde_json::Value;
+use state_chat::model::{ChatAction, ChatCommand};
 use tokio::time::Instant;
 
 use super::chat::Chat;

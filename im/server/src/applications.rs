@@ -8,11 +8,12 @@ use im_core::requests::ChatRequest;
 use proto::{
     application::claimant,
     error::ErrorCode,
-    im::{
-        Actor, ChatAction, ChatCommand, ChatReply, GroupId, UserId,
-        command::{AccountAction, GroupAction},
-    },
+    im::{GroupId, UserId},
     store::Batch,
+};
+use state_chat::model::{
+    Actor, ChatAction, ChatCommand, ChatReply,
+    command::{AccountAction, GroupAction},
 };
 use tokio::time::Instant;
 

@@ -7,8 +7,11 @@ use cluster_http::Error;
 use cluster_log::LogClient;
 use im_core::hub::{BlockCache, Hub};
 use platform_runtime::spawn;
-use proto::im::{Answer, ChatEvent, ConversationId, Entity, Query, QueryKind, UserId};
-use state_chat::ChatRows;
+use proto::im::{ConversationId, UserId};
+use state_chat::{
+    ChatRows,
+    model::{Answer, ChatEvent, Entity, Query, QueryKind},
+};
 
 use super::chat::Chat;
 

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use cluster_http::Error;
 use im_core::live_chat::{ANSWER_AFTER_MAX, LiveChatError, LiveChats};
-use proto::im::{Answer, LiveChatId, Query, query::QueryKind};
-use state_machine::{chat::EndLiveChat, jobs::JobId};
+use proto::im::LiveChatId;
+use state_chat::model::{Answer, Query, query::QueryKind};
+use state_machine::{chat_table::EndLiveChat, jobs::JobId};
 use tokio::time::{Instant, sleep};
 
 use crate::chat::Chat;

@@ -2,7 +2,7 @@
 
 use cluster_log::Update;
 use im_core::wire::pb;
-use state_chat_services::chat_invitations::{
+use state_chat::chat_invitations::{
     ChatInvitations,
     calls::{Call, Outcome},
 };

@@ -29,18 +29,18 @@ use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
-    im::{
-        Answer, ChatAction, ChatCommand, ChatReply, LiveChatId, LiveChatLease, Query,
-        account::AccountState,
-        command::Actor,
-        event::ChatEvent,
-        id::UserId,
-        query::{Access, QueryKind},
-        reject::Reject,
-    },
+    im::{LiveChatId, LiveChatLease, account::AccountState, id::UserId, reject::Reject},
 };
 use rooms_signal::open_rooms::OpenRoomEvent;
-use state_chat_services::chat_invitations::ChatInvitations;
+use state_chat::{
+    chat_invitations::ChatInvitations,
+    model::{
+        Answer, ChatAction, ChatCommand, ChatReply, Query,
+        command::Actor,
+        event::ChatEvent,
+        query::{Access, QueryKind},
+    },
+};
 use state_cluster::operators::Operators;
 use state_machine::{applications::Applications, egress::Egresses, rooms::Rooms};
 use state_streams::stream_bans::StreamBans;

@@ -5,9 +5,13 @@ use cluster_http::Error;
 use cluster_log::LogClient;
 use proto::{
     error::{ErrorCode, NodeError},
-    im::{Actor, ChatCommand, UserId},
+    im::UserId,
 };
-use state_chat_effects::files::{self, FileId, NamedFile};
+use state_chat::{
+    files,
+    files::{FileId, NamedFile},
+    model::{Actor, ChatCommand},
+};
 
 use crate::{chat::Chat, review::SignUp};
 

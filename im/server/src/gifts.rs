@@ -13,9 +13,10 @@ use im_core::{
     wire::pb,
 };
 use proto::{im::LiveChatId, store::View};
-use state_chat_services::{
+use state_chat::{
     audience::Person,
-    envelopes::{self, EnvelopeCommand, EnvelopeId, Envelopes, Output},
+    envelopes,
+    envelopes::{EnvelopeCommand, EnvelopeId, Envelopes, Output},
     gifts::Gifts,
 };
 use state_machine::Domain;

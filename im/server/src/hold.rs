@@ -10,13 +10,16 @@ use im_core::{
 };
 use proto::{
     error::NodeError,
-    im::{
-        Actor, ChatCommand, ChatReply, DeviceId, Profile, UserId,
+    im::{DeviceId, Profile, UserId},
+};
+use state_chat::{
+    ChatRows, callbacks,
+    callbacks::Callbacks,
+    model::{
+        Actor, ChatCommand, ChatReply,
         command::{Guard, RequestKey},
     },
 };
-use state_chat::ChatRows;
-use state_chat_effects::callbacks::{self, Callbacks};
 use tokio::{sync::oneshot, time::Instant};
 
 use crate::{

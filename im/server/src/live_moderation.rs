@@ -9,7 +9,10 @@ use im_core::{
 };
 use prost::Message as _;
 use proto::{id::RoomName, im::LiveChatId};
-use state_streams::chat_moderation::{self, ChatModeration, ChatModerationEvent, Pin};
+use state_chat::{
+    chat_moderation,
+    chat_moderation::{ChatModeration, ChatModerationEvent, Pin},
+};
 use tokio::time::sleep;
 
 use crate::chat::Chat;

@@ -90,6 +90,6 @@ fn within(field: &str, text: String, max: usize) -> Result<String, FieldError> {
 
 /// A text without case and accents.
 pub(crate) fn comparable(text: &str) -> String {
-    let folded = state_chat::folded(text);
-    if folded.is_ascii() { folded } else { state_chat::without_marks(&folded) }
+    let folded = proto::folding::folded(text);
+    if folded.is_ascii() { folded } else { proto::folding::without_marks(&folded) }
 }

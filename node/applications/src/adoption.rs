@@ -6,11 +6,12 @@ use cluster_log::LogClient;
 use proto::{
     error::NodeError,
     id::ApplicationName,
-    im::{Answer, GroupId, Query, QueryKind, UserId, query::PageOf},
+    im::{GroupId, UserId},
     store::View,
     time::LogTime,
 };
 use state_calls::call_history;
+use state_chat::model::{Answer, Query, QueryKind, query::PageOf};
 use state_library::{library, tasks};
 use state_machine::{State, application_table};
 use state_streams::{

@@ -26,19 +26,22 @@ use proto::{
     application::ApplicationState,
     error::{ErrorCode, NodeError},
     id::ApplicationName,
-    im::{
-        Actor, Answer, ChatAction, ChatCommand, Query, QueryKind, command::GroupAction,
-        query::PageOf,
-    },
     level::Rule,
     store::View,
     time::LogTime,
 };
-use state_chat_services::erasures::{self, ErasureCommand, Erasures};
+use state_chat::{
+    domain::Chat,
+    erasures,
+    erasures::{ErasureCommand, Erasures},
+    model::{
+        Actor, Answer, ChatAction, ChatCommand, Query, QueryKind, command::GroupAction,
+        query::PageOf,
+    },
+};
 use state_machine::{
     application_sweep::{ApplicationSweeps, SweepCommand, SweepCursor},
     applications::{ApplicationCommand, Applications, DeleteApplication},
-    chat::Chat,
 };
 use tokio::{
     sync::Semaphore,

@@ -10,7 +10,7 @@ use std::{
 
 use cluster_log::LogClient;
 use proto::{error::NodeError, id::ApplicationName, recorded_file::RecordedFile, store::View};
-use state_chat_effects::files::{self, Position};
+use state_chat::{files, files::Position};
 use state_library::library;
 use state_machine::{
     application_table::ApplicationTable,

@@ -8,6 +8,9 @@ use serde::{Deserialize, Serialize};
 use super::id::{ClientKey, DeviceId, SessionId};
 use crate::time::LogTime;
 
+/// Longest credential hash, in bytes.
+pub const CREDENTIAL_BYTES_MAX: usize = 512;
+
 /// Whether an account may be used.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,

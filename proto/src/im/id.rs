@@ -283,6 +283,17 @@ pub enum ConversationId {
 }
 
 impl ConversationId {
+    /// Calls `visit` with the name of its group, or with those of its two users.
+    pub fn visit_names<'a>(&'a self, visit: &mut dyn FnMut(&'a str)) {
+        match self {
+            Self::Private(pair) => {
+                visit(pair.low().as_str());
+                visit(pair.high().as_str());
+            }
+            Self::Group(group) => visit(group.as_str()),
+        }
+    }
+
     /// The private conversation of two users.
     ///
     /// # Errors

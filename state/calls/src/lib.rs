@@ -12,5 +12,4 @@ pub mod call_history;
 pub mod data_blobs;
 pub mod notes;
 pub mod owned_rooms;
-pub mod rosters;
 pub mod shares;

@@ -9,15 +9,14 @@ use std::{
 };
 
 use proto::{
-    im::{
-        Actor, ChatAction, ChatCommand, ClientKey, Content, ConversationId, Credential, GroupId,
-        GroupKind, MessageOptions, Profile, UserId,
-        account::ContactRules,
-        command::{AccountAction, GroupAction, NewGroup, Send},
-        group::GroupInfo,
-    },
+    im::{ClientKey, ConversationId, Credential, GroupId, Profile, UserId, account::ContactRules},
     store::{Batch, Memory},
     time::LogTime,
+};
+use state_chat::model::{
+    Actor, ChatAction, ChatCommand, Content, GroupKind, MessageOptions,
+    command::{AccountAction, GroupAction, NewGroup, Send},
+    group::GroupInfo,
 };
 
 const USERS: usize = 1_000;

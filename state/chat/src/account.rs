@@ -4,12 +4,9 @@ use alloc::vec::Vec;
 
 use proto::{
     im::{
-        Account, AccountState, ChatEvent, ChatReply, Credential, Entity, Reject, UserId,
-        account::{ContactRules, NewAccount, Profile},
-        command::{AccountAction, Keep},
-        event::{ImportResult, SessionEnd},
+        Account, AccountState, Credential, Reject, UserId,
+        account::{CREDENTIAL_BYTES_MAX, ContactRules, NewAccount, Profile},
         id::ClientKey,
-        limit::{CREDENTIAL_BYTES_MAX, IMPORT_MAX},
         reject::Part,
     },
     level::Rule,
@@ -19,7 +16,14 @@ use crate::{
     actor::{VerifiedActor, existing},
     check,
     expiry::{self, ExpiryTask},
-    key, listing, profile, session,
+    key, listing,
+    model::{
+        ChatEvent, ChatReply, Entity,
+        command::{AccountAction, Keep},
+        event::{ImportResult, SessionEnd},
+        limit::IMPORT_MAX,
+    },
+    profile, session,
     tx::Tx,
 };
 

@@ -1,15 +1,17 @@
 //! Actor verification: the caller of a command and the validity of its token.
 
 use proto::{
-    im::{
-        Account, AccountState, Actor, ChatAction, ChatCommand, Reject, UserId,
-        command::{GroupAction, RelationAction},
-        id::SessionId,
-    },
+    im::{Account, AccountState, Reject, UserId, id::SessionId},
     level::Rule,
 };
 
-use crate::tx::Tx;
+use crate::{
+    model::{
+        Actor, ChatAction, ChatCommand,
+        command::{GroupAction, RelationAction},
+    },
+    tx::Tx,
+};
 
 /// The verified caller of a command.
 #[derive(Clone, Debug)]

@@ -7,10 +7,7 @@ use alloc::{collections::BTreeSet, vec::Vec};
 use core::cmp::Reverse;
 
 use proto::{
-    im::{
-        ConversationId, Entity, Head, Message, Sequence, UserId, limit::BLOCKS_MAX,
-        thread::ThreadSummary,
-    },
+    im::{ConversationId, Sequence, UserId},
     level::Rule,
     store::{Direction, View},
 };
@@ -19,6 +16,7 @@ use crate::{
     ChatRows,
     key::{self, Key, table},
     message_edit,
+    model::{Entity, Head, Message, limit::BLOCKS_MAX, thread::ThreadSummary},
     scan::Scan,
     tx::{self, Tx},
 };

@@ -4,9 +4,10 @@ use alloc::collections::BTreeMap;
 
 use proto::im::{
     Reject,
-    limit::{CUSTOM_BYTES_MAX, KEY_BYTES_MAX},
     reject::{LimitKind, Part},
 };
+
+use crate::model::limit::{CUSTOM_BYTES_MAX, KEY_BYTES_MAX};
 
 /// At most so many bytes or items.
 pub(crate) const fn within(part: Part, bytes: usize, limit: usize) -> Result<(), Reject> {

@@ -4,13 +4,14 @@
 use alloc::{string::String, vec::Vec};
 
 use proto::{
-    im::{ConversationId, GroupId, Reject, UserConversation, UserId, limit::CHANNELS_MAX},
+    im::{ConversationId, GroupId, Reject, UserId},
     store::View,
     time::LogTime,
 };
 
 use crate::{
     key::{self, table},
+    model::{UserConversation, limit::CHANNELS_MAX},
     tx,
 };
 

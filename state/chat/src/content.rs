@@ -1,16 +1,21 @@
 //! Message content validation.
 
 use proto::im::{
-    Body, Content, MessageOptions, Reject,
-    limit::{
-        ATTACHMENTS_MAX, CONTENT_BYTES_MAX, MENTIONS_MAX, MERGED_BYTES_MAX, MERGED_MAX,
-        MESSAGE_DATA_BYTES_MAX, TTL_MAX,
-    },
-    message::{File, Preview},
+    Reject,
     reject::{LimitKind, Part},
 };
 
-use crate::check;
+use crate::{
+    check,
+    model::{
+        Body, Content, MessageOptions,
+        limit::{
+            ATTACHMENTS_MAX, CONTENT_BYTES_MAX, MENTIONS_MAX, MERGED_BYTES_MAX, MERGED_MAX,
+            MESSAGE_DATA_BYTES_MAX, TTL_MAX,
+        },
+        message::{File, Preview},
+    },
+};
 
 /// Refuses content that is empty, too large, or reserved for the system.
 pub(crate) fn check(content: &Content) -> Result<(), Reject> {

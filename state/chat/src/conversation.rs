@@ -7,20 +7,28 @@ use alloc::{
 
 use proto::{
     im::{
-        ChatEvent, ChatReply, ConversationId, Entity, Head, Member, Message, Reject, Sequence,
-        UserConversation, UserId,
-        command::{ConversationAction, SettingsChange},
-        conversation::ConversationSettings,
-        limit::{
-            DRAFT_BYTES_MAX, FOLDERS_MAX, LABEL_BYTES_MAX, PAGE_MAX, PINNED_CONVERSATIONS_MAX,
-        },
+        ConversationId, Reject, Sequence, UserId,
         reject::{LimitKind, Part},
     },
     level::Rule,
     time::LogTime,
 };
 
-use crate::{actor::VerifiedActor, check, guard, key, thread::OpenThread, thread_cursor, tx::Tx};
+use crate::{
+    actor::VerifiedActor,
+    check, guard, key,
+    model::{
+        ChatEvent, ChatReply, Entity, Head, Member, Message, UserConversation,
+        command::{ConversationAction, SettingsChange},
+        conversation::ConversationSettings,
+        limit::{
+            DRAFT_BYTES_MAX, FOLDERS_MAX, LABEL_BYTES_MAX, PAGE_MAX, PINNED_CONVERSATIONS_MAX,
+        },
+    },
+    thread::OpenThread,
+    thread_cursor,
+    tx::Tx,
+};
 
 /// A conversation with one participant's part in it.
 struct Participation<'a> {

@@ -1,7 +1,7 @@
 //! Expiry schedule. Potentially long work is a task here, which `housekeeping` runs when it is due.
 
 use proto::{
-    im::{ClientKey, ConversationId, GroupId, Head, LiveChatId, Message, Sequence, UserId},
+    im::{ClientKey, ConversationId, GroupId, LiveChatId, Sequence, UserId},
     store::View,
     time::LogTime,
 };
@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     idempotency,
     key::{self, Key, table},
+    model::{Head, Message},
     scan::Scan,
     tx::Tx,
 };

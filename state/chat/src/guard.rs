@@ -2,10 +2,7 @@
 //! only the messages that its client knew.
 
 use proto::{
-    im::{
-        ChatAction, ChatReply, ConversationId, Head, Reject, Sequence,
-        command::{ConversationAction, Guard, Seen},
-    },
+    im::{ConversationId, Reject, Sequence},
     time::LogTime,
 };
 
@@ -13,6 +10,10 @@ use crate::{
     actor::VerifiedActor,
     conversation, key,
     message::SendTiming,
+    model::{
+        ChatAction, ChatReply, Head,
+        command::{ConversationAction, Guard, Seen},
+    },
     request_key::{self, Outcome},
     tx::Tx,
 };

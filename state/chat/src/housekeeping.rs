@@ -4,10 +4,7 @@
 use alloc::vec::Vec;
 
 use proto::{
-    im::{
-        Body, ChatEvent, ChatReply, ConversationId, Head, Message, Reject, Sequence,
-        limit::EXPIRE_ROWS_MAX, message::RemovalReason,
-    },
+    im::{ConversationId, Reject, Sequence},
     time::LogTime,
 };
 
@@ -18,6 +15,9 @@ use crate::{
     group, idempotency,
     key::{self, Key, table},
     live_chat_lease, member_index, message, message_edit,
+    model::{
+        Body, ChatEvent, ChatReply, Head, Message, limit::EXPIRE_ROWS_MAX, message::RemovalReason,
+    },
     own_unread::OwnUnread,
     relation, request_key,
     scan::Scan,

@@ -6,7 +6,6 @@ use proto::{
     im::{
         UserId,
         id::{ClientKey, ConversationId, Sequence},
-        limit::KEYS_KEPT,
     },
     time::LogTime,
 };
@@ -14,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     key::{self, Key, table},
+    model::limit::KEYS_KEPT,
     scan::Scan,
     tx::Tx,
 };

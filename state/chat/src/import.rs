@@ -3,14 +3,7 @@
 //! are history, so users are not notified of them.
 
 use proto::{
-    im::{
-        ChatReply, ConversationId, Head, Message, MessageOptions, Pair, Reject, Sequence, UserId,
-        command::{ImportedMessage, NewFriendship, OldChannel, OldGroup, Send},
-        event::ImportResult,
-        limit::{IMPORT_MAX, LABEL_BYTES_MAX},
-        message::Mentions,
-        reject::Part,
-    },
+    im::{ConversationId, Pair, Reject, Sequence, UserId, reject::Part},
     level::Rule,
     store::{Batch, View},
     time::LogTime,
@@ -22,6 +15,13 @@ use crate::{
     idempotency::{self, CompletedRequest},
     key,
     message::{append_imported, open_private, private_head},
+    model::{
+        ChatReply, Head, Message, MessageOptions,
+        command::{ImportedMessage, NewFriendship, OldChannel, OldGroup, Send},
+        event::ImportResult,
+        limit::{IMPORT_MAX, LABEL_BYTES_MAX},
+        message::Mentions,
+    },
     relation,
     tx::{self, Tx},
 };

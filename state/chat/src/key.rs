@@ -12,16 +12,10 @@ use core::marker::PhantomData;
 
 use proto::{
     im::{
-        Account, Block, Credential, Device, DeviceId, Follow, Friend, FriendRequest, Group,
-        GroupId, Head, LiveChatId, LiveChatLease, Member, Message, Pair, Profile, Sequence,
-        Settings, UserConversation, UserId, UserSeq,
+        Account, Credential, Device, DeviceId, GroupId, LiveChatId, LiveChatLease, Pair, Profile,
+        Sequence, Settings, UserId, UserSeq,
         account::AccountCounts,
-        command::ScheduledMessage,
-        conversation::{ChangeHead, Entity},
-        group::{Attribute, Ban, Channel, JoinRequest, Pin},
         id::{ClientKey, ConversationId},
-        message::Edit,
-        relation::FriendGroups,
     },
     store::space,
     time::LogTime,
@@ -32,6 +26,14 @@ use crate::{
     idempotency::CompletedRequest,
     listing::NameDigest,
     live_chat_lease::LeaseCount,
+    model::{
+        Block, Follow, Friend, FriendRequest, Group, Head, Member, Message, UserConversation,
+        command::ScheduledMessage,
+        conversation::{ChangeHead, Entity},
+        group::{Attribute, Ban, Channel, JoinRequest, Pin},
+        message::Edit,
+        relation::FriendGroups,
+    },
     request_key::{KeyRange, Outcome},
     thread::Thread,
     thread_cursor::ThreadCursor,
@@ -47,8 +49,10 @@ pub(crate) type Words = BTreeSet<String>;
 
 /// The tables. A letter is never used for another table.
 pub(crate) mod table {
-    pub(crate) const ACCOUNT: u8 = b'a';
-    pub(crate) const CREDENTIAL: u8 = b'A';
+    use state_machine::chat_table;
+
+    pub(crate) const ACCOUNT: u8 = chat_table::ACCOUNT;
+    pub(crate) const CREDENTIAL: u8 = chat_table::CREDENTIAL;
     pub(crate) const TOKENS_REVOKED: u8 = b'T';
     pub(crate) const PROFILE: u8 = b'p';
     pub(crate) const DEVICE: u8 = b'd';
@@ -56,7 +60,7 @@ pub(crate) mod table {
     pub(crate) const FRIEND: u8 = b'f';
     pub(crate) const REQUEST_IN: u8 = b'q';
     pub(crate) const REQUEST_OUT: u8 = b'Q';
-    pub(crate) const BLOCK: u8 = b'b';
+    pub(crate) const BLOCK: u8 = chat_table::BLOCK;
     pub(crate) const FOLLOWING: u8 = b'w';
     pub(crate) const FOLLOWER: u8 = b'W';
     pub(crate) const FRIEND_GROUPS: u8 = b'G';
@@ -83,7 +87,7 @@ pub(crate) mod table {
     pub(crate) const MUTE: u8 = b'M';
     pub(crate) const WHEEL: u8 = b'z';
     pub(crate) const SETTINGS: u8 = b'S';
-    pub(crate) const LIVE: u8 = b'V';
+    pub(crate) const LIVE: u8 = chat_table::LIVE;
     pub(crate) const LIVE_COUNTS: u8 = b'Y';
     pub(crate) const THREAD: u8 = b'D';
     pub(crate) const THREAD_ORDER: u8 = b'O';

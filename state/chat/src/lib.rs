@@ -13,11 +13,12 @@
 //!    [`apply_at_level`], and writes the batch.
 //! 3. Nodes hand the events to the sockets they hold; endpoints return the reply, and read with
 //!    [`query()`].
-//! 4. When [`QueryKind::NextDue`](proto::im::QueryKind::NextDue) is due, the leader proposes
+//! 4. When [`QueryKind::NextDue`](crate::model::QueryKind::NextDue) is due, the leader proposes
 //!    `ChatAction::Expire`.
 //!
 //! ```
-//! use proto::im::{account::Profile, command::*, *};
+//! use proto::im::*;
+//! use state_chat::model::{command::*, *};
 //! use proto::store::{Batch, Memory};
 //! use proto::time::LogTime;
 //!
@@ -73,8 +74,14 @@
 //! group two rows of `sender_index`. If it crosses a message that its sender has not seen, it
 //! writes the four of an entry in the sender's change log, and in private one of `own_unread`.
 //!
-//! Codemap: `account`, `session`, `profile` identity; `relation` friends, blocks and follows;
-//! `blocking` what a block hides; `group` and its modules;
+//! # Domains
+//! [`domain`] makes these rules a domain of the state machine, and [`model`] has their vocabulary.
+//! The other public modules are the domains that follow chat: [`callbacks`], [`files`], [`push`],
+//! [`sms`], [`chat_invitations`], [`chat_moderation`], [`reports`], [`gifts`], [`envelopes`],
+//! [`exports`], [`erasures`], [`oidc_bindings`] and [`rosters`].
+//!
+//! Codemap of the rules: `account`, `session`, `profile` identity; `relation` friends, blocks and
+//! follows; `blocking` what a block hides; `group` and its modules;
 //! `message` sending; `import` and `message_import` history;
 //! `community` its channels; `member_index` members by name;
 //! `content` content validation;
@@ -98,12 +105,23 @@ extern crate std;
 
 mod account;
 mod actor;
+pub mod audience;
 mod blocking;
+pub mod call_message;
+pub mod callbacks;
+pub mod chat_invitations;
+pub mod chat_moderation;
 mod check;
 mod community;
 mod content;
 mod conversation;
+pub mod domain;
+pub mod envelopes;
+pub mod erasures;
 mod expiry;
+pub mod exports;
+pub mod files;
+pub mod gifts;
 mod group;
 mod guard;
 mod housekeeping;
@@ -117,23 +135,31 @@ mod member_index;
 mod message;
 mod message_edit;
 mod message_import;
+pub mod model;
 mod moderator;
 mod mute;
 mod offline;
+pub mod oidc_bindings;
 mod own_unread;
 mod people;
 mod profile;
+pub mod push;
 mod query;
 mod reaction;
 mod relation;
 mod remains;
+pub mod reports;
 mod request_key;
 pub mod restore;
+pub mod rosters;
 mod scan;
 mod scheduled;
 mod sender_index;
 mod session;
 mod slow_mode;
+pub mod sms;
+#[cfg(test)]
+mod test_domains;
 mod thread;
 mod thread_cursor;
 mod traces;
@@ -141,15 +167,19 @@ mod tx;
 
 use alloc::vec::Vec;
 
-pub use proto::folding::{VERSION as FOLDING_VERSION, folded, without_marks};
 use proto::{
-    im::{ChatAction, ChatCommand, ChatEvent, ChatReply, CommandOutput, Reject, account::Settings},
+    im::{Reject, account::Settings},
     level::Level,
     store::{Batch, View},
     time::LogTime,
 };
 
-use crate::{actor::VerifiedActor, message::SendTiming, tx::Tx};
+use crate::{
+    actor::VerifiedActor,
+    message::SendTiming,
+    model::{ChatAction, ChatCommand, ChatEvent, ChatReply, CommandOutput},
+    tx::Tx,
+};
 pub use crate::{
     blocking::Signal,
     import::{is_erased, mark_erased},
@@ -264,12 +294,6 @@ pub fn refresh_messages(
     let (own, events) = tx.finish();
     batch.merge(own);
     events
-}
-
-/// Whether a live chat has a lease.
-#[must_use]
-pub fn has_live_chat(view: &dyn View, room: &proto::im::LiveChatId) -> bool {
-    tx::read(view, &key::live(room)).is_some()
 }
 
 fn dispatch(tx: &mut Tx<'_>, command: &ChatCommand) -> Result<ChatReply, Reject> {

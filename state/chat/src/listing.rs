@@ -2,12 +2,13 @@
 //! neither take a teacher's name nor delete the account.
 
 use proto::{
-    im::{Reject, UserId, command::AccountAction},
+    im::{Reject, UserId},
     store::{Batch, View},
 };
 
 use crate::{
     key,
+    model::command::AccountAction,
     tx::{self, Tx},
 };
 

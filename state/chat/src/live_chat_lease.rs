@@ -3,8 +3,7 @@
 
 use proto::{
     im::{
-        ChatEvent, ChatReply, Reject,
-        limit::{LIVE_LEASE_KEPT, LIVE_LEASES_MAX, LIVE_RESTRICTIONS_KEPT, LIVE_RESTRICTIONS_MAX},
+        Reject,
         live_chat::{
             LIVE_CHAT_ID_BYTES_MAX, LiveChatAction, LiveChatId, LiveChatLease, Restriction,
         },
@@ -19,6 +18,10 @@ use crate::{
     actor::VerifiedActor,
     expiry::{self, ExpiryTask},
     key,
+    model::{
+        ChatEvent, ChatReply,
+        limit::{LIVE_LEASE_KEPT, LIVE_LEASES_MAX, LIVE_RESTRICTIONS_KEPT, LIVE_RESTRICTIONS_MAX},
+    },
     tx::Tx,
 };
 

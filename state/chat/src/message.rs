@@ -29,15 +29,9 @@ use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
 
 use proto::{
     im::{
-        Account, Body, ChatEvent, ChatReply, ClientKey, Content, ConversationId, GroupId,
-        GroupKind, Head, Member, Message, MessageOptions, Reject, Role, Sequence, UserConversation,
-        UserId,
+        Account, ClientKey, ConversationId, GroupId, Reject, Role, Sequence, UserId,
         account::{AccountState, Allowed},
-        command::{Seen, Send},
-        conversation::Entity,
         id::Pair,
-        limit::CONVERSATIONS_MAX,
-        message::SystemMessage,
         reject::LimitKind,
     },
     level::Rule,
@@ -53,6 +47,14 @@ use crate::{
     guard::last_seen,
     idempotency::{self, CompletedRequest},
     key,
+    model::{
+        Body, ChatEvent, ChatReply, Content, GroupKind, Head, Member, Message, MessageOptions,
+        UserConversation,
+        command::{Seen, Send},
+        conversation::Entity,
+        limit::CONVERSATIONS_MAX,
+        message::SystemMessage,
+    },
     mute::{is_banned, muted_until},
     own_unread::OwnUnread,
     slow_mode,

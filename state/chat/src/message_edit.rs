@@ -4,13 +4,7 @@ use alloc::{boxed::Box, string::String, vec::Vec};
 
 use proto::{
     im::{
-        Body, ChatEvent, ChatReply, ConversationId, Head, Member, Message, MessageOptions, Reject,
-        Role, Sequence, UserId,
-        command::{MessageAction, OptionsChange},
-        event::GroupPart,
-        group::Pin,
-        limit::{EDITS_MAX, PINS_MAX, REACTION_BYTES_MAX, REACTIONS_MAX, REACTIONS_PER_USER_MAX},
-        message::{Content, Edit, RemovalReason},
+        ConversationId, Reject, Role, Sequence, UserId,
         reject::{LimitKind, Part},
     },
     level::Rule,
@@ -23,6 +17,14 @@ use crate::{
     expiry::{self, ExpiryTask},
     key::{self, table},
     message,
+    model::{
+        Body, ChatEvent, ChatReply, Head, Member, Message, MessageOptions,
+        command::{MessageAction, OptionsChange},
+        event::GroupPart,
+        group::Pin,
+        limit::{EDITS_MAX, PINS_MAX, REACTION_BYTES_MAX, REACTIONS_MAX, REACTIONS_PER_USER_MAX},
+        message::{Content, Edit, RemovalReason},
+    },
     reaction::stored_spellings,
     scan::Scan,
     thread::{self, OpenThread},

@@ -11,12 +11,7 @@ use alloc::{collections::BTreeMap, vec::Vec};
 
 use proto::{
     im::{
-        Body, ChatEvent, ChatReply, ClientKey, ConversationId, Head, Message, MessageOptions,
-        Reject, Sequence,
-        command::{HistoryRow, ImportedMessage, MessageAction, MessageExtras, Send},
-        event::ImportResult,
-        limit::{EDITS_MAX, IMPORT_EXTRAS_MAX, IMPORT_MAX},
-        message::{Edit, RemovalReason},
+        ClientKey, ConversationId, Reject, Sequence,
         reject::{LimitKind, Part},
     },
     time::LogTime,
@@ -31,6 +26,13 @@ use crate::{
     key,
     message::{append_imported, open_private, private_head},
     message_edit,
+    model::{
+        Body, ChatEvent, ChatReply, Head, Message, MessageOptions,
+        command::{HistoryRow, ImportedMessage, MessageAction, MessageExtras, Send},
+        event::ImportResult,
+        limit::{EDITS_MAX, IMPORT_EXTRAS_MAX, IMPORT_MAX},
+        message::{Edit, RemovalReason},
+    },
     thread::OpenThread,
     tx::Tx,
 };

@@ -3,7 +3,7 @@
 use alloc::collections::BTreeMap;
 
 use proto::{
-    im::{Actor, ChatAction, ChatCommand, ConversationId, GroupId, Reject, Role, Sequence, UserId},
+    im::{ConversationId, GroupId, Reject, Role, Sequence, UserId},
     level::Level,
     store::{Batch, View},
     time::LogTime,
@@ -14,6 +14,7 @@ use crate::{
     community::community_of,
     group::GroupContext,
     key,
+    model::{Actor, ChatAction, ChatCommand},
     tx::{self, Tx},
 };
 

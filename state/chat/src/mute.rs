@@ -1,11 +1,7 @@
 //! Mutes and bans. Every command that shows its sender's words to a group passes [`check`].
 
 use proto::{
-    im::{
-        ChatAction, ConversationId, Group, GroupId, Member, Reject, Role, UserId,
-        command::{GroupAction, MessageAction},
-        group::{Ban, JoinRule},
-    },
+    im::{ConversationId, GroupId, Reject, Role, UserId},
     level::Rule,
     store::View,
     time::LogTime,
@@ -15,6 +11,11 @@ use crate::{
     actor::VerifiedActor,
     community::community_of,
     key,
+    model::{
+        ChatAction, Group, Member,
+        command::{GroupAction, MessageAction},
+        group::{Ban, JoinRule},
+    },
     tx::{self, Tx},
 };
 

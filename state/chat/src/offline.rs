@@ -4,12 +4,9 @@ use alloc::{string::String, vec::Vec};
 
 use proto::{
     im::{
-        Account, AccountState, ChatReply, ConversationId, Device, DeviceId, Friend, FriendRequest,
-        Group, GroupId, Head, Member, Message, Profile, Sequence, UserConversation, UserId,
+        Account, AccountState, ConversationId, Device, DeviceId, GroupId, Profile, Sequence,
+        UserId,
         account::{Allowed, Credential},
-        command::{ExtraRules, RequestKey},
-        group::JoinRequest,
-        limit::{CONVERSATIONS_MAX, REQUESTS_MAX},
     },
     level::{Level, Rule},
     store::{View, after_prefix},
@@ -19,6 +16,12 @@ use proto::{
 use crate::{
     ThreadCursor, Unread,
     key::{self, Key, table},
+    model::{
+        ChatReply, Friend, FriendRequest, Group, Head, Member, Message, UserConversation,
+        command::{ExtraRules, RequestKey},
+        group::JoinRequest,
+        limit::{CONVERSATIONS_MAX, REQUESTS_MAX},
+    },
     mute, query, request_key,
     scan::Scan,
     session, thread_cursor, tx,

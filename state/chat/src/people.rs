@@ -5,14 +5,17 @@ use alloc::{collections::BTreeSet, string::String, vec::Vec};
 
 use icu_normalizer::DecomposingNormalizerBorrowed;
 use proto::{
-    im::{AccountState, Friend, Profile, UserId, limit::FRIENDS_MAX},
+    folding::{folded, without_marks},
+    im::{AccountState, Profile, UserId},
     store::{Direction, ScanControl, View, after_prefix},
 };
 
 use crate::{
-    ChatRows, folded,
-    key::{self, Key, Rest, table},
-    listed_name, tx, without_marks,
+    ChatRows, key,
+    key::{Key, Rest, table},
+    listed_name,
+    model::{Friend, limit::FRIENDS_MAX},
+    tx,
 };
 
 /// The custom field of a profile that says whether strangers find it: `yes` or `no`.

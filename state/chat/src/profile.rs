@@ -2,16 +2,23 @@
 
 use proto::{
     im::{
-        ChatEvent, ChatReply, Entity, Profile, Reject, UserId,
+        Profile, Reject, UserId,
         account::Visibility,
-        command::ProfileChange,
-        limit::{ABOUT_BYTES_MAX, CUSTOM_FIELDS_MAX, NAME_BYTES_MAX, URL_BYTES_MAX},
         reject::{LimitKind, Part},
     },
     level::Rule,
 };
 
-use crate::{actor::existing, check, key, member_index, tx::Tx};
+use crate::{
+    actor::existing,
+    check, key, member_index,
+    model::{
+        ChatEvent, ChatReply, Entity,
+        command::ProfileChange,
+        limit::{ABOUT_BYTES_MAX, CUSTOM_FIELDS_MAX, NAME_BYTES_MAX, URL_BYTES_MAX},
+    },
+    tx::Tx,
+};
 
 /// Refuses what is too long.
 pub(crate) fn check(profile: &Profile) -> Result<(), Reject> {

@@ -7,7 +7,8 @@ use alloc::{string::String, vec::Vec};
 use core::ops::RangeInclusive;
 
 use icu_normalizer::DecomposingNormalizerBorrowed;
-use proto::im::Message;
+
+use crate::model::Message;
 
 /// Soft hyphen, zero-width space, word joiner and its predecessor. Search has its own list, since
 /// a change of this one needs a feature level.

@@ -8,7 +8,7 @@ use alloc::{vec, vec::Vec};
 
 use proto::{
     id::ApplicationName,
-    im::{ConversationId, Group, GroupId},
+    im::{ConversationId, GroupId},
     store::{Batch, Overlay, View, space},
     time::LogTime,
 };
@@ -17,6 +17,7 @@ use crate::{
     expiry::ExpiryTask,
     idempotency, is_erased,
     key::{self, Key, Rest, table},
+    model::Group,
     tx,
 };
 

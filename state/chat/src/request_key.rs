@@ -5,11 +5,7 @@ use alloc::vec::Vec;
 use core::time::Duration;
 
 use proto::{
-    im::{
-        ChatEvent, ChatReply, ClientKey, Reject, UserId,
-        command::RequestKey,
-        limit::{KEYS_KEPT, REQUEST_KEYS_MAX},
-    },
+    im::{ClientKey, Reject, UserId},
     level::Rule,
     store::{Batch, View},
     time::LogTime,
@@ -20,6 +16,11 @@ use crate::{
     actor,
     expiry::{self, ExpiryTask},
     key,
+    model::{
+        ChatEvent, ChatReply,
+        command::RequestKey,
+        limit::{KEYS_KEPT, REQUEST_KEYS_MAX},
+    },
     tx::{self, Tx},
 };
 

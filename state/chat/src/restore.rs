@@ -3,40 +3,25 @@
 use alloc::{collections::BTreeSet, string::String, vec::Vec};
 
 use proto::{
-    im::{
-        Account, AccountState, ChatEvent, ConversationId, Group, GroupId, Member, Role, UserId,
-        command::{AccountAction, GroupAction, NewMember},
-        group::Ban,
-    },
+    im::{Account, AccountState, ConversationId, GroupId, NewMember, Role, UserId},
     level::{Level, Rule},
     store::{Batch, Overlay, View, space},
     time::LogTime,
 };
+use state_machine::{chat_table::is_account_row, restore::Roster};
 
 use crate::{
     community::channels_of,
     group::close,
     key::{self, Key, table},
+    model::{
+        ChatEvent, Group, Member,
+        command::{AccountAction, GroupAction},
+        group::Ban,
+    },
     session,
     tx::{self, Tx},
 };
-
-/// The members that a group had before a restore closed it, as an import takes them.
-#[derive(Debug)]
-pub struct Roster {
-    /// The group, community or private channel.
-    pub group: GroupId,
-    /// Who is to get it by a transfer, since an import makes no owner. A channel has none.
-    pub owner: Option<UserId>,
-    /// All but deleted accounts. The owner is an ordinary member here.
-    pub members: Vec<NewMember>,
-}
-
-/// Whether a row is an account or its credential.
-#[must_use]
-pub fn is_account_row(key: &[u8]) -> bool {
-    matches!(key, [space::IM, table::ACCOUNT | table::CREDENTIAL, ..])
-}
 
 /// Whether this module reads a row of the later backup.
 #[must_use]

@@ -2,13 +2,10 @@
 
 use alloc::{borrow::Cow, vec::Vec};
 
-use proto::{
-    im::query::Page,
-    store::{Direction, ScanControl, View, after_prefix},
-};
+use proto::store::{Direction, ScanControl, View, after_prefix};
 use serde::de::DeserializeOwned;
 
-use crate::{key::Rest, tx::decode};
+use crate::{key::Rest, model::query::Page, tx::decode};
 
 /// The rows with a prefix: all of them in ascending order, unless its methods say otherwise.
 ///

@@ -4,12 +4,7 @@
 use alloc::{boxed::Box, vec::Vec};
 
 use proto::{
-    im::{
-        Body, ChatEvent, ChatReply, ClientKey, ConversationId, Entity, Reject, Sequence, UserId,
-        command::{ScheduledMessage, Send},
-        limit::{SCHEDULE_AHEAD_MAX, SCHEDULE_FAILURE_KEPT, SCHEDULED_MAX},
-        reject::LimitKind,
-    },
+    im::{ClientKey, ConversationId, Reject, Sequence, UserId, reject::LimitKind},
     level::Rule,
     store::View,
     time::LogTime,
@@ -22,6 +17,11 @@ use crate::{
     idempotency::{self, CompletedRequest},
     key::{self, table},
     message::{self, SendTiming},
+    model::{
+        Body, ChatEvent, ChatReply, Entity,
+        command::{ScheduledMessage, Send},
+        limit::{SCHEDULE_AHEAD_MAX, SCHEDULE_FAILURE_KEPT, SCHEDULED_MAX},
+    },
     request_key::{self, Outcome},
     thread_cursor,
     tx::{self, Tx},

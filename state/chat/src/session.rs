@@ -4,12 +4,8 @@ use alloc::vec::Vec;
 
 use proto::{
     im::{
-        Account, ChatEvent, ChatReply, Device, DeviceId, Entity, Platform, Reject, SessionId,
-        UserId,
+        Account, Device, DeviceId, Platform, Reject, SessionId, UserId,
         account::{DevicePolicy, RefreshHash},
-        command::{Keep, Login},
-        event::SessionEnd,
-        limit::{NAME_BYTES_MAX, REFRESH_GRACE, REFRESH_KEPT, SESSIONS_MAX},
         reject::Part,
     },
     time::LogTime,
@@ -19,6 +15,12 @@ use crate::{
     actor::{active, existing},
     check,
     key::{self, table},
+    model::{
+        ChatEvent, ChatReply, Entity,
+        command::{Keep, Login},
+        event::SessionEnd,
+        limit::{NAME_BYTES_MAX, REFRESH_GRACE, REFRESH_KEPT, SESSIONS_MAX},
+    },
     tx::{self, Tx},
 };
 

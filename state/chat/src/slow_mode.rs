@@ -7,7 +7,7 @@
 use core::time::Duration;
 
 use proto::{
-    im::{GroupId, Member, Reject, Role},
+    im::{GroupId, Reject, Role},
     level::Rule,
     store::View,
 };
@@ -16,6 +16,7 @@ use crate::{
     actor::VerifiedActor,
     community::community_of,
     key,
+    model::Member,
     tx::{self, Tx},
 };
 

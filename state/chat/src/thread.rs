@@ -4,11 +4,7 @@
 //! conversation, unread is derived: each reply records how many counted before it.
 
 use proto::{
-    im::{
-        Body, ConversationId, Head, Message, MessageOptions, Reject, Sequence, UserId,
-        message::{Mentions, RemovalReason},
-        thread::ThreadSummary,
-    },
+    im::{ConversationId, Reject, Sequence, UserId},
     level::Rule,
     store::Direction,
     time::LogTime,
@@ -21,6 +17,11 @@ use crate::{
     key::{self, table},
     message::SendTiming,
     message_edit,
+    model::{
+        Body, Head, Message, MessageOptions,
+        message::{Mentions, RemovalReason},
+        thread::ThreadSummary,
+    },
     scan::Scan,
     thread_cursor,
     tx::Tx,

@@ -6,10 +6,7 @@
 use alloc::{collections::BTreeSet, vec::Vec};
 
 use proto::{
-    im::{
-        ChatEvent, ConversationId, Entity, Sequence, UserId, limit::THREAD_CURSORS_MAX,
-        message::Mentions,
-    },
+    im::{ConversationId, Sequence, UserId},
     store::View,
     time::LogTime,
 };
@@ -19,6 +16,7 @@ use crate::{
     conversation::first_visible,
     expiry::{self, ExpiryTask},
     key::{self, Key, Rest, table},
+    model::{ChatEvent, Entity, limit::THREAD_CURSORS_MAX, message::Mentions},
     thread::{OpenThread, Thread, follows_by_default},
     tx::{self, Tx},
 };

@@ -4,26 +4,22 @@ use alloc::vec::Vec;
 
 use proto::{
     im::{
-        ChatEvent, ClientKey, Entity, Reject, UserId,
+        ClientKey, Reject, UserId,
         account::{Account, AccountCounts, Settings},
-        conversation::ChangeHead,
         id::UserSeq,
-        limit::CHANGES_MAX,
     },
     level::Level,
     store::{Batch, Direction, Overlay, ScanControl, View},
     time::LogTime,
 };
 use serde::{Serialize, de::DeserializeOwned};
+pub(crate) use state_machine::chat_table::{LAYOUT, decode};
 
 use crate::{
     key::{self, Rest, Row, table},
+    model::{ChatEvent, Entity, conversation::ChangeHead, limit::CHANGES_MAX},
     scan::Scan,
 };
-
-/// The layout of rows: their first byte. A later layout gets another number and knows how to read
-/// this one.
-pub(crate) const LAYOUT: u8 = 1;
 
 /// Most rows are shorter. A vector that grows while it is written is copied half a dozen times.
 const ROW_BYTES: usize = 512;
@@ -40,18 +36,6 @@ pub(crate) fn encode<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
     let written = postcard::to_extend(value, &mut bytes);
     assert!(written.is_ok(), "a row can be written");
     bytes
-}
-
-/// Reads a row's bytes back.
-///
-/// # Panics
-/// When the bytes are not a row: the replica is damaged and must not go on.
-pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> T {
-    let value = bytes.strip_prefix(&[LAYOUT]).map(postcard::from_bytes);
-    let Some(Ok(value)) = value else {
-        unreachable!("a row of {} bytes cannot be read: the replica is damaged", bytes.len());
-    };
-    value
 }
 
 /// Reads a row.

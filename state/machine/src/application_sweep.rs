@@ -145,12 +145,7 @@ impl Sweep<'_> {
     }
 
     /// As [`Self::visit`], for the rows whose keys begin with `prefix`.
-    pub(crate) fn visit_bytes(
-        &mut self,
-        tx: &mut Transaction<'_>,
-        prefix: &[u8],
-        visit: Visitor<'_>,
-    ) {
+    pub fn visit_bytes(&mut self, tx: &mut Transaction<'_>, prefix: &[u8], visit: Visitor<'_>) {
         self.step += 1;
         let step = self.step;
         if step < self.from.step || self.outcome.next.is_some() {

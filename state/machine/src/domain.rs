@@ -1,6 +1,7 @@
 //! The `Domain` trait, and the encoding of commands in the log: the domain's tag, then postcard.
 
 use alloc::{collections::BTreeSet, string::String, vec::Vec};
+use core::any::Any;
 
 use proto::{
     error::NodeError,
@@ -14,7 +15,7 @@ use proto::{
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{
-    Growth, State, Transaction, application_sweep::Sweep, chat::ChatChange, endings::Thing,
+    Growth, State, Transaction, application_sweep::Sweep, chat_table::AccountEvent, endings::Thing,
     losses::Loss,
 };
 
@@ -70,8 +71,13 @@ pub trait Domain: 'static {
     fn follow(_tx: &mut Transaction<'_>, _events: &[room::RoomEvent]) {}
 
     /// Reacts to an accepted chat command, within its transaction (`Rule::ChatFollowers`). This
-    /// runs for every message: it must cost nothing where the domain has nothing to do.
-    fn follow_chat(_tx: &mut Transaction<'_>, _change: &ChatChange<'_>) {}
+    /// runs for every message: it must cost nothing where the domain has nothing to do. Only chat's
+    /// own domains implement it. They read `change` by `ChatChange::of`, whose type this crate
+    /// does not know, so that a change of chat's vocabulary recompiles no other product.
+    fn follow_chat(_tx: &mut Transaction<'_>, _change: &dyn Any) {}
+
+    /// Reacts to the rights that a chat command has taken from accounts, within its transaction.
+    fn follow_accounts(_tx: &mut Transaction<'_>, _events: &[AccountEvent]) {}
 
     /// Reacts to a change of an egress, within the transaction that made it.
     fn follow_egress(_tx: &mut Transaction<'_>, _egress: &proto::egress::Egress) {}

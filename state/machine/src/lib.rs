@@ -13,8 +13,8 @@
 //!   `transaction`; `table` typed rows; `snapshot` the state kept in memory; `growth` what a full
 //!   disk refuses; `restore` what an older backup takes from a later one; `field_length` and
 //!   `dates` helpers; `testing` a replica for tests.
-//! - The domains: `rooms`, `chat`, `egress`, `ingress`, `jobs`, `outbox`, `blobs`, `usage`,
-//!   `path_claims`, `endings` with the `withdrawals`, `api_keys`, and `applications` with their
+//! - The domains: `rooms`, `egress`, `ingress`, `jobs`, `outbox`, `blobs`, `usage`, `path_claims`,
+//!   `endings` with the `withdrawals`, `api_keys`, and `applications` with their
 //!   `application_limits`, `reservations` and `application_sweep`.
 //! - Views of the state: `meeting` a main room with its breakout rooms and people; `hosting` its
 //!   rules and hosts; `standings` whether a token still holds; `shown_room` a room as others see
@@ -38,11 +38,10 @@ pub mod application_table;
 pub mod applications;
 pub mod backup_table;
 pub mod blobs;
-pub mod call_message;
 pub mod callback_kind;
 pub mod callback_table;
-pub mod chat;
-mod chat_restore;
+pub mod chat_files;
+pub mod chat_table;
 pub mod dates;
 mod domain;
 pub mod egress;
@@ -101,7 +100,6 @@ const CORE_DOMAINS: Registry = &[
     Registration::of::<outbox::Outbox>(),
     Registration::of::<rooms::Rooms>(),
     Registration::of::<rooms::RoomTransactions>(),
-    Registration::of::<chat::Chat>(),
     Registration::of::<egress::Egresses>(),
     Registration::of::<ingress::Ingresses>(),
     Registration::of::<jobs::Jobs>(),

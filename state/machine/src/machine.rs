@@ -16,7 +16,7 @@ use state_rooms::RestoreError;
 use crate::{
     Domain, Events, State, Tick, Transaction, Unreadable,
     application_sweep::Sweep,
-    chat::ChatChange,
+    chat_table::AccountEvent,
     domain,
     endings::{self, Thing},
     losses::Loss,
@@ -140,7 +140,7 @@ pub fn due(domains: Registry, tick: &Tick<'_>) -> Vec<Vec<u8>> {
 }
 
 /// A domain with its types erased.
-#[derive(Debug)]
+#[derive(Clone, Copy, Debug)]
 pub struct Registration {
     /// [`Domain::TAG`].
     pub tag: u8,
@@ -150,7 +150,8 @@ pub struct Registration {
     pub(crate) screen_arrival:
         fn(&Transaction<'_>, &RoomName, &mut room::Participant) -> Result<(), room::Reject>,
     pub(crate) follow: fn(&mut Transaction<'_>, &[room::RoomEvent]),
-    pub(crate) follow_chat: fn(&mut Transaction<'_>, &ChatChange<'_>),
+    pub(crate) follow_chat: fn(&mut Transaction<'_>, &dyn Any),
+    pub(crate) follow_accounts: fn(&mut Transaction<'_>, &[AccountEvent]),
     pub(crate) follow_egress: fn(&mut Transaction<'_>, &proto::egress::Egress),
     /// [`Domain::follow_loss`].
     pub follow_loss: fn(&mut Transaction<'_>, &Loss),
@@ -182,6 +183,7 @@ impl Registration {
             screen_arrival: D::screen_arrival,
             follow: D::follow,
             follow_chat: D::follow_chat,
+            follow_accounts: D::follow_accounts,
             follow_egress: D::follow_egress,
             follow_loss: D::follow_loss,
             follow_ending: D::follow_ending,

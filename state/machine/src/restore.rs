@@ -8,13 +8,24 @@
 use alloc::{format, string::String, sync::Arc, vec::Vec};
 
 use proto::{
+    im::{GroupId, NewMember, UserId},
     level::Level,
     store::{Batch, Overlay, View},
     time::LogTime,
 };
-pub use state_chat::restore::Roster;
 
 use crate::{Registry, RestoreError, State, Transaction};
+
+/// The members that a group had before a restore closed it, as an import takes them.
+#[derive(Debug)]
+pub struct Roster {
+    /// The group, community or private channel.
+    pub group: GroupId,
+    /// Who is to get it by a transfer, since an import makes no owner. A channel has none.
+    pub owner: Option<UserId>,
+    /// All but deleted accounts. The owner is an ordinary member here.
+    pub members: Vec<NewMember>,
+}
 
 /// What [`repeat`] has done.
 #[derive(Debug)]

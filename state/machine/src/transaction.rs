@@ -10,9 +10,11 @@ use proto::{
     store::{Batch, Direction, Overlay, ScanControl, View},
     time::LogTime,
 };
-use state_chat::restore::Roster;
 
-use crate::{Applied, Domain, Registry, State, endings::Provenance};
+use crate::{
+    Applied, Domain, Registry, State, chat_table::AccountEvent, endings::Provenance,
+    restore::Roster,
+};
 
 /// What a command reads and changes. As a [`View`] it shows its own writes.
 pub struct Transaction<'a> {
@@ -47,7 +49,7 @@ pub struct Transaction<'a> {
     /// Random bits of a restore. A command has none, since all replicas must apply it alike.
     pub restore_random: u128,
     /// The former members of the groups that a restore has closed.
-    pub(crate) closed_groups: Vec<Roster>,
+    pub closed_groups: Vec<Roster>,
     /// The makers behind the request whose command this is, if it may make something lasting.
     pub(crate) provenance: Provenance,
     /// The domain of the log entry, as opposed to those that it calls.
@@ -122,6 +124,16 @@ impl<'a> Transaction<'a> {
             Some(earlier) => earlier.append(&mut events),
             None if events.is_empty() => {}
             None => self.events.push(Events { tag: D::TAG, events: Box::new(events) }),
+        }
+    }
+
+    /// Has the domains follow an accepted chat command, in the order of the registry.
+    pub fn announce_chat_change(&mut self, change: &dyn Any, accounts: &[AccountEvent]) {
+        for domain in self.domains {
+            if !accounts.is_empty() {
+                (domain.follow_accounts)(self, accounts);
+            }
+            (domain.follow_chat)(self, change);
         }
     }
 

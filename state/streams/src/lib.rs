@@ -7,7 +7,6 @@ extern crate alloc;
 #[cfg(test)]
 extern crate std;
 
-pub mod chat_moderation;
 pub mod forwarding;
 pub mod links;
 pub mod mixes;

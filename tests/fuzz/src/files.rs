@@ -9,7 +9,7 @@ use platform_files::{
     tus::{Chunk, Creation},
 };
 use proto::time::LogTime;
-use state_chat_effects::files::{Address, FileId, Thumbnail};
+use state_chat::files::{Address, FileId, Thumbnail};
 
 const FILE_BYTES: u64 = 1_000;
 const ANY: Address = Address::original(FileId([7; 16]));

@@ -1,7 +1,7 @@
 //! Password hashes that back ends import.
 
 use platform_http::password::PasswordHash;
-use proto::im::limit::CREDENTIAL_BYTES_MAX;
+use proto::im::account::CREDENTIAL_BYTES_MAX;
 
 /// A hash of any scheme. One that is accepted fits its row.
 pub fn hash(data: &[u8]) {

@@ -4,10 +4,10 @@ use std::fs;
 
 use cluster_raft::log::{Log, LogError, Options};
 use proto::{
-    im::ChatCommand,
     store::{Batch, Memory},
     time::LogTime,
 };
+use state_chat::model::ChatCommand;
 
 /// More commands than this say nothing new.
 const COMMANDS_MAX: usize = 64;

@@ -14,10 +14,10 @@ pub(crate) const BUDGETS: &[(&str, usize)] = &[
     ("state/machine", 47),
     ("state/rooms", 49),
     // What chat's services and storage share.
-    ("state/chat-effects", 28),
+    ("state/chat", 28),
     // The domains of one part: about half of the 37 of the one crate that they once shared.
     ("state/calls", 18),
-    ("state/chat-services", 18),
+    ("state/chat", 18),
     ("state/cluster", 18),
     ("state/library", 19),
     ("state/cluster", 18),

@@ -4,7 +4,7 @@ use std::{fmt::Display, io, path::Path};
 
 use cluster_raft::Restoring;
 use proto::store::{Batch, Memory, View};
-use state_chat_services::erasures::{self, erase_again};
+use state_chat::{erasures, erasures::erase_again};
 use state_machine::{Registry, restore};
 
 use super::{

@@ -16,7 +16,7 @@ use cluster_store::{Part, Settings, VolumeSettings, copy_path, own_folder};
 use platform_files::{Bucket, Creation, Ownership, Presence, disk};
 use platform_runtime::spawn;
 use proto::id::NodeId;
-use state_chat_effects::callbacks;
+use state_chat::callbacks;
 use state_cluster::{backups, objects::Collection};
 use state_machine::{Registry, State, blobs::Place};
 

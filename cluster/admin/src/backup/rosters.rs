@@ -7,8 +7,9 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use proto::im::{Role, command::NewMember, limit::IMPORT_MAX};
+use proto::im::{NewMember, Role};
 use serde_json::{Value, json};
+use state_chat::model::limit::IMPORT_MAX;
 use state_machine::restore::Roster;
 
 /// Their folder in the data folder. No node reads or changes it.

@@ -10,7 +10,10 @@ use std::{
 use anyhow::Context as _;
 use cluster_log::Subscription;
 use proto::{backoff::Backoff, error::NodeError, id::NodeId, time::LogTime};
-use state_chat_services::erasures::{self, ErasureCommand, Erasures};
+use state_chat::{
+    erasures,
+    erasures::{ErasureCommand, Erasures},
+};
 use tokio::time::{sleep, timeout};
 
 use super::{

@@ -150,7 +150,8 @@ impl Authenticator {
 
     fn account_holds(&self, source: &AccountSource) -> Result<bool, Error> {
         let mut account = None;
-        self.log.view(&mut |rows| account = state_machine::chat::account(rows, &source.user))?;
+        self.log
+            .view(&mut |rows| account = state_machine::chat_table::account(rows, &source.user))?;
         Ok(account.is_some_and(|account| source.holds_in(&account)))
     }
 

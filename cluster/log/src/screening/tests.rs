@@ -14,13 +14,13 @@ use parking_lot::Mutex;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
-    im,
     level::Level,
     room::{Reject, RoomCommand, RoomSettings, command::RoomAction, model::METADATA_BYTES_MAX},
     store::{Batch, Direction, Memory, ScanControl, View},
     time::LogTime,
 };
-use state_machine::{chat::Chat, rooms::Rooms};
+use state_chat::{domain::Chat, model};
+use state_machine::rooms::Rooms;
 use state_registry::DOMAINS;
 
 use super::{
@@ -274,8 +274,8 @@ async fn a_sender_fills_only_its_own_queue() {
 async fn a_command_that_panics_is_not_proposed() {
     let (node, log) = LaggingLog::start();
     node.is_damaged.store(true, Relaxed);
-    let actor = im::Actor::Backend { user: Some("ada".parse().unwrap()) };
-    let command = im::ChatCommand { actor, action: im::ChatAction::Expire { rows: 1 } };
+    let actor = model::Actor::Backend { user: Some("ada".parse().unwrap()) };
+    let command = model::ChatCommand { actor, action: model::ChatAction::Expire { rows: 1 } };
     for refused in [log.submit::<Chat>(&command).await, log.submit_screened::<Chat>(&command).await]
     {
         assert_eq!(NodeError::from(refused.unwrap_err()).code, ErrorCode::Internal);

@@ -14,9 +14,8 @@ use std::{sync::Arc, time::Duration};
 
 use cluster_log::{Subscription, Update};
 use platform_runtime::spawn;
-use state_chat_effects::files;
 use state_cluster::objects::{self, ObjectId, Record};
-use state_machine::{Domain, blobs};
+use state_machine::{Domain, blobs, chat_files};
 
 pub(crate) use self::{agenda::Agenda, scrub::ScrubProgress};
 use crate::{Store, Volume, census, placement::Repair, regions, stamps};
@@ -37,9 +36,9 @@ enum Change {
 }
 
 /// Starts the tasks.
-pub(crate) fn start(store: &Store) {
+pub(crate) fn start<F: crate::FileDomain>(store: &Store) {
     let node = Arc::clone(&store.0.node);
-    spawn(store, follow::<files::Files>(store.clone(), node.log.subscribe(), file_change));
+    spawn(store, follow::<F>(store.clone(), node.log.subscribe(), file_change));
     spawn(store, follow::<blobs::Blobs>(store.clone(), node.log.subscribe(), blob_change));
     spawn(store, follow::<objects::Objects>(store.clone(), node.log.subscribe(), copy_change));
 
@@ -112,11 +111,11 @@ async fn check_new(volume: &Volume, id: &ObjectId) {
     }
 }
 
-fn file_change(event: files::FileEvent) -> Change {
+fn file_change(event: chat_files::FileEvent) -> Change {
     match event {
-        files::FileEvent::Stored(file) => Change::Stored(file.into()),
-        files::FileEvent::Gone(file, _) => Change::Gone(file.into()),
-        files::FileEvent::Copied => Change::Other,
+        chat_files::FileEvent::Stored(file) => Change::Stored(file.into()),
+        chat_files::FileEvent::Gone(file, _) => Change::Gone(file.into()),
+        chat_files::FileEvent::Copied => Change::Other,
     }
 }
 

@@ -3,10 +3,9 @@
 use std::{io, sync::Arc};
 
 use proto::{error::NodeError, id::NodeId};
-use state_chat_effects::files;
 use state_cluster::objects::{self, Collection, Object, ObjectId, Objects, Record};
 use state_library::library::OwnerSearch;
-use state_machine::blobs;
+use state_machine::{blobs, chat_files};
 
 use crate::{
     Operation, PAGE_ROWS, Volume,
@@ -173,7 +172,7 @@ async fn submit_copied(
 ) -> io::Result<()> {
     let listed = match id.file() {
         Some(file) => {
-            volume.submit::<files::Files>(&files::FileCommand::Copied { file, to, lost }).await
+            volume.submit_for_file(&chat_files::FileCommand::Copied { file, to, lost }).await
         }
         None => {
             let copied = blobs::BlobCommand::Copied { id: id.to_string(), to, lost };

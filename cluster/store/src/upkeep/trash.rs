@@ -4,9 +4,8 @@ use std::{collections::BTreeSet, io, time::Duration};
 
 use futures_util::future::join_all;
 use proto::error::NodeError;
-use state_chat_effects::files;
 use state_cluster::objects::{self, Collection, ObjectId};
-use state_machine::blobs;
+use state_machine::{blobs, chat_files};
 use tokio::time::{Instant, sleep};
 
 use super::TICK;
@@ -81,7 +80,7 @@ async fn purge(volume: &Volume) -> Result<Duration, NodeError> {
 
     if collection == Collection::Files {
         let files = removed.iter().filter_map(ObjectId::file).collect();
-        volume.submit::<files::Files>(&files::FileCommand::Purged { files }).await?;
+        volume.submit_for_file(&chat_files::FileCommand::Purged { files }).await?;
     } else {
         let ids = removed.into_iter().map(String::from).collect();
         volume.submit::<blobs::Blobs>(&blobs::BlobCommand::Purged { ids }).await?;

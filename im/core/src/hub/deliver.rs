@@ -4,9 +4,11 @@ use std::collections::BTreeSet;
 
 use proto::im::{
     account::AccountState,
+    id::{ConversationId, GroupId, Sequence, UserId},
+};
+use state_chat::model::{
     conversation::Entity,
     event::{ChatEvent, GroupPart, SessionEnd},
-    id::{ConversationId, GroupId, Sequence, UserId},
     message::{Body as MessageBody, Message},
 };
 

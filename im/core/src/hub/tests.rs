@@ -9,12 +9,14 @@ use proto::{
     id::NodeId,
     im::{
         account::AccountState,
-        conversation::Entity,
-        event::{ChatEvent, GroupPart, SessionEnd},
         id::{ClientKey, ConversationId, GroupId, Sequence, SessionId, UserId, UserSeq},
-        message::{Body as Held, Content, Message, MessageOptions},
     },
     time::LogTime,
+};
+use state_chat::model::{
+    conversation::Entity,
+    event::{ChatEvent, GroupPart, SessionEnd},
+    message::{Body as Held, Content, Message, MessageOptions},
 };
 use tokio::time::Instant;
 

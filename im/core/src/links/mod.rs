@@ -22,7 +22,7 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use state_chat_effects::files::{Address, FileId, NAME_BYTES_MAX, Variant, link_generation};
+use state_chat::files::{Address, FileId, NAME_BYTES_MAX, Variant, link_generation};
 
 use super::wire::{
     contents::visit_contents,

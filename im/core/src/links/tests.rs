@@ -1,15 +1,14 @@
 //! Tests of links, and of their way into and out of messages.
 
 use platform_auth::secret::Secrets;
-use proto::{
-    im::{
-        ChatAction, ClientKey,
+use proto::{im::ClientKey, store::Memory, time::LogTime};
+use state_chat::{
+    files::{Address, FileId, Variant},
+    model::{
+        ChatAction,
         message::{Content, File, Preview},
     },
-    store::Memory,
-    time::LogTime,
 };
-use state_chat_effects::files::{Address, FileId, Variant};
 
 use super::{Kind, Links, address_in, pb};
 use crate::requests::{self, RequestActor, output};

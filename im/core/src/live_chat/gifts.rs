@@ -7,10 +7,12 @@
 use std::{cmp::Reverse, collections::BTreeMap, time::Duration};
 
 use proto::{im::LiveChatId, store::View, time::LogTime};
-use state_chat_services::{
+use state_chat::{
     audience::{Exposure, Person, Restrictions, Words},
-    envelopes::{self, Envelope, Share},
-    gifts::{self, Gift, Ranking, Sum, Tally},
+    envelopes,
+    envelopes::{Envelope, Share},
+    gifts,
+    gifts::{Gift, Ranking, Sum, Tally},
 };
 
 use super::LiveChats;

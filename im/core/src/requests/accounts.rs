@@ -8,11 +8,13 @@ use proto::im::{
         Account, AccountState, Allowed, ContactRules, CustomField, DeviceInfo, FriendRule,
         Platform, Profile, Visibility,
     },
+    id::UserId,
+};
+use state_chat::model::{
     command::{
         AccountAction, ChatAction, ContactRulesChange, FieldPart, FriendGroupAction, ProfileChange,
         RelationAction,
     },
-    id::UserId,
     query::QueryKind,
     relation::{Friend, FriendGroups, FriendRequest, Relation},
 };

@@ -2,7 +2,7 @@
 //! presence, in which a field that is zero is left out.
 
 use cluster_http::Error;
-use proto::im::command::{AccountAction, ChatAction, GroupAction};
+use state_chat::model::command::{AccountAction, ChatAction, GroupAction};
 
 use super::{ChatRequest, RequestActor, parse};
 use crate::wire::pb::{self, client_frame::Body};

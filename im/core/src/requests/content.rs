@@ -5,19 +5,23 @@ use std::collections::BTreeSet;
 use cluster_http::Error;
 use proto::{
     im::{
-        command::OptionsChange,
-        group::Role,
+        Role,
         id::{Sequence, UserId},
+        reject::{LimitKind, Reject},
+    },
+    time::LogTime,
+};
+use state_chat::{
+    files::{Address, Thumbnail, Variant},
+    model::{
+        command::OptionsChange,
         limit::ATTACHMENTS_MAX,
         message::{
             Attachment, Body, Content, File, Mentions, MergedItem, Message, MessageOptions,
             Preview, Priority, RemovalReason, SystemMessage,
         },
-        reject::{LimitKind, Reject},
     },
-    time::LogTime,
 };
-use state_chat_effects::files::{Address, Thumbnail, Variant};
 
 use super::{text, threads, time};
 use crate::{

@@ -6,18 +6,20 @@ use cluster_http::Error;
 use proto::{
     id::ApplicationName,
     im::{
-        command::{
-            ChatAction, ExtraRules, GroupAction, GroupChange, GroupRulesChange, NewChannel,
-            NewGroup,
-        },
-        group::{
-            Announcement, Ban, GroupInfo, GroupKind, GroupRules, InviteRule, JoinRequest, JoinRule,
-            Member, Role,
-        },
+        Role,
         id::{ClientKey, GroupId, UserId},
-        query::{CommunitySearch, GroupView, QueryKind},
     },
     time::LogTime,
+};
+use state_chat::model::{
+    command::{
+        ChatAction, ExtraRules, GroupAction, GroupChange, GroupRulesChange, NewChannel, NewGroup,
+    },
+    group::{
+        Announcement, Ban, GroupInfo, GroupKind, GroupRules, InviteRule, JoinRequest, JoinRule,
+        Member,
+    },
+    query::{CommunitySearch, GroupView, QueryKind},
 };
 
 use super::{
@@ -381,7 +383,11 @@ pub(crate) fn write(view: &GroupView) -> pb::Group {
 }
 
 /// A group without what is counted with its conversation.
-pub fn write_plain(id: &GroupId, group: &proto::im::group::Group, extra: ExtraRules) -> pb::Group {
+pub fn write_plain(
+    id: &GroupId,
+    group: &state_chat::model::group::Group,
+    extra: ExtraRules,
+) -> pb::Group {
     pb::Group {
         id: id.to_string(),
         conversation: format!("g:{id}"),

@@ -4,12 +4,10 @@ use std::time::Duration;
 
 use aws_lc_rs::digest::{SHA256, digest};
 use cluster_http::Error;
-use proto::{
-    im::{
-        ChatAction, ClientKey,
-        command::{ConversationAction, RequestKey, Seen},
-    },
-    time::LogTime,
+use proto::{im::ClientKey, time::LogTime};
+use state_chat::model::{
+    ChatAction,
+    command::{ConversationAction, RequestKey, Seen},
 };
 
 use super::{ChatRequest, text};

@@ -26,12 +26,9 @@ pub use parse::read;
 use proto::{
     error::{ErrorCode, NodeError},
     id::ApplicationName,
-    im::{
-        command::ChatAction,
-        id::{ClientKey, UserId},
-        query::QueryKind,
-    },
+    im::id::{ClientKey, UserId},
 };
+use state_chat::model::{command::ChatAction, query::QueryKind};
 pub use text::{key, session};
 
 /// A parsed request: a command, a query, or a command followed by a query.

@@ -6,12 +6,14 @@ use cluster_http::Error;
 use proto::{
     error::{ErrorCode, Retry},
     im::{
-        conversation::Entity,
-        event::{ChatReply, RequestOutcome},
         id::{Sequence, UserId, UserSeq},
-        query::{Answer, ConversationView, HistoryPage, Page, ProfileView, SyncAnswer, Value},
         reject::Reject,
     },
+};
+use state_chat::model::{
+    conversation::Entity,
+    event::{ChatReply, RequestOutcome},
+    query::{Answer, ConversationView, HistoryPage, Page, ProfileView, SyncAnswer, Value},
 };
 
 use super::{
@@ -155,7 +157,7 @@ pub fn answer(answer: &Answer, subject: &str) -> Option<Body> {
             more: page.more,
         }),
         Answer::Edits(edits) => {
-            let one = |edit: &proto::im::message::Edit| pb::EditInfo {
+            let one = |edit: &state_chat::model::message::Edit| pb::EditInfo {
                 content: Some(content::write(&edit.content)),
                 until: edit.until.0,
             };
@@ -240,7 +242,7 @@ fn answer_group(answer: &Answer) -> Option<Body> {
             Body::Bans(pb::Bans { bans, next })
         }
         Answer::Attributes(attributes) => {
-            let one = |attribute: &proto::im::group::Attribute| pb::Attribute {
+            let one = |attribute: &state_chat::model::group::Attribute| pb::Attribute {
                 value: attribute.value.clone(),
                 version: attribute.version,
             };
@@ -413,12 +415,12 @@ pub fn code(code: ErrorCode) -> pb::Error {
 
 /// A message in wire form.
 #[must_use]
-pub fn message(message: &proto::im::message::Message) -> pb::Message {
+pub fn message(message: &state_chat::model::message::Message) -> pb::Message {
     content::write_message(message)
 }
 
 /// A content in wire form.
 #[must_use]
-pub fn content(content: &proto::im::Content) -> pb::Content {
+pub fn content(content: &state_chat::model::Content) -> pb::Content {
     content::write(content)
 }

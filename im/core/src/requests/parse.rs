@@ -4,17 +4,16 @@ use std::collections::BTreeMap;
 
 use cluster_http::Error;
 use proto::{
-    im::{
-        command::{
-            ChatAction, ConversationAction, MessageAction, OptionsChange, Seen, Send,
-            SettingsChange,
-        },
-        id::{ConversationId, Sequence},
-        limit::PAGE_MAX,
-        message::RemovalReason,
-        query::{QueryKind, SyncFrom},
-    },
+    im::id::{ConversationId, Sequence},
     store::Direction,
+};
+use state_chat::model::{
+    command::{
+        ChatAction, ConversationAction, MessageAction, OptionsChange, Seen, Send, SettingsChange,
+    },
+    limit::PAGE_MAX,
+    message::RemovalReason,
+    query::{QueryKind, SyncFrom},
 };
 
 use super::{

@@ -1,7 +1,7 @@
 //! Requests about scheduled messages, and these in wire form.
 
 use cluster_http::Error;
-use proto::im::{ChatAction, QueryKind, command::ScheduledMessage};
+use state_chat::model::{ChatAction, QueryKind, command::ScheduledMessage};
 
 use super::{ChatRequest, ParseResult, RequestActor, content, parse, text, time};
 use crate::wire::pb::{self, client_frame::Body};

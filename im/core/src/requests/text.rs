@@ -5,12 +5,12 @@ use std::{collections::BTreeMap, str::FromStr};
 use cluster_http::{Error, json::quoted};
 use icu_normalizer::ComposingNormalizerBorrowed;
 use proto::{
-    im::{
-        id::{ClientKey, ConversationId, GroupId, IdError, Sequence, SessionId, UserId},
-        limit::PAGE_MAX,
-        query::{HeadCursor, ListCursor, MemberCursor, PageOf, Search, SearchCursor},
-    },
+    im::id::{ClientKey, ConversationId, GroupId, IdError, Sequence, SessionId, UserId},
     time::LogTime,
+};
+use state_chat::model::{
+    limit::PAGE_MAX,
+    query::{HeadCursor, ListCursor, MemberCursor, PageOf, Search, SearchCursor},
 };
 
 use crate::wire::pb;

@@ -1,14 +1,12 @@
 //! Requests about threads, and threads in wire form.
 
 use cluster_http::Error;
-use proto::{
-    im::{
-        ChatAction, QueryKind, Sequence,
-        command::ConversationAction,
-        query::{Page, PageOf},
-        thread::{ThreadListCursor, ThreadSummary, ThreadView},
-    },
-    time::LogTime,
+use proto::{im::Sequence, time::LogTime};
+use state_chat::model::{
+    ChatAction, QueryKind,
+    command::ConversationAction,
+    query::{Page, PageOf},
+    thread::{ThreadListCursor, ThreadSummary, ThreadView},
 };
 
 use super::{ChatRequest, ParseResult, RequestActor, content, text};

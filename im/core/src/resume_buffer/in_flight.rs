@@ -3,7 +3,7 @@
 use std::sync::{Arc, atomic::Ordering};
 
 use cluster_http::Error;
-use proto::im::ChatReply;
+use state_chat::model::ChatReply;
 
 use super::ResumeBuffer;
 use crate::{node_api::RequestError, requests::output, wire::pb::server_frame::Body};

@@ -14,12 +14,12 @@ use proto::{
     id::ApplicationName,
     im::{
         account::RefreshHash,
-        command::Actor,
         id::{DeviceId, SessionId, UserId},
     },
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use state_chat::model::command::Actor;
 
 use super::config::Secret;
 

@@ -9,7 +9,10 @@ use im_server::{Chat, rest::ChatCaller};
 use platform_http::protojson::{ProtoJson, pb};
 use proto::error::{ErrorCode, NodeError};
 use serde_json::json;
-use state_chat_effects::callbacks::{self, CallbackCommand, SubscriptionId};
+use state_chat::{
+    callbacks,
+    callbacks::{CallbackCommand, SubscriptionId},
+};
 
 use crate::callbacks::{
     Callbacks,

@@ -12,7 +12,7 @@ use reqwest::{
     header::{AUTHORIZATION, CONTENT_TYPE},
 };
 use serde_json::{Map, Value, json};
-use state_chat_effects::callbacks::application_of;
+use state_chat::callbacks::application_of;
 use tokio::time::Instant;
 use url::Url;
 

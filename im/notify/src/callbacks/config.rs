@@ -6,7 +6,7 @@ use aws_lc_rs::digest::{SHA256, digest};
 use im_server::review::ReviewKind;
 use platform_outbound::HttpUrl;
 use serde::{Deserialize, Serialize};
-use state_chat_effects::callbacks::{
+use state_chat::callbacks::{
     Kind as EventKind, SUBSCRIPTIONS_MAX, SUBSCRIPTIONS_OF_APPLICATIONS_MAX, Terms, application_of,
 };
 use url::Url;

@@ -16,7 +16,7 @@ use proto::{
     error::NodeError,
     im::{DeviceId, UserId},
 };
-use state_chat_effects::callbacks::PresenceChange;
+use state_chat::callbacks::PresenceChange;
 
 use crate::callbacks::{
     after::After, before::Before, client::Client, config::Addresses, wire::Wire,

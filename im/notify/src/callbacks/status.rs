@@ -7,7 +7,7 @@ use cluster_mesh::{Channel, Mesh, NodeStream};
 use futures_util::future::join_all;
 use platform_http::protojson::pb::{self, Json as _};
 use proto::{error::NodeError, id::NodeId};
-use state_chat_effects::callbacks::{self, Subscription};
+use state_chat::{callbacks, callbacks::Subscription};
 use tokio::{sync::mpsc, time::timeout};
 
 use crate::callbacks::{client::CALLS_MAX, service::Service};

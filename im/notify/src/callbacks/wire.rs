@@ -4,12 +4,15 @@ use im_core::{links::Links, requests::output};
 use im_server::Chat;
 use platform_http::protojson::pb;
 use proto::{
-    im::{Body, ClientKey, Content, Message, MessageOptions, Sequence},
+    im::{ClientKey, Sequence},
     store::View,
     time::LogTime,
 };
 use serde_json::{Value, json};
-use state_chat_effects::files;
+use state_chat::{
+    files,
+    model::{Body, Content, Message, MessageOptions},
+};
 
 /// Converts messages. Cheap to clone.
 #[derive(Clone)]

@@ -1,6 +1,6 @@
 //! Conversion between the stored form of an address and the providers' form.
 
-use state_chat_services::push::{Address, ApnsAddress, Kind, Subscription};
+use state_chat::push::{Address, ApnsAddress, Kind, Subscription};
 
 use crate::providers::{ApnsTarget, Environment, Target, Vendor};
 

@@ -6,16 +6,20 @@ use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use parking_lot::Mutex;
 use platform_auth::secret::Secret;
 use proto::{
-    im::{
-        Answer, Body, Content, ConversationId, Query, QueryKind, Sequence, UserId,
-        message::{Attachment, RemovalReason},
-        query::ConversationView,
-    },
+    im::{ConversationId, Sequence, UserId},
     store::View,
     time::LogTime,
 };
-use state_chat::ChatRows;
-use state_chat_services::push::{self, Kind, TargetId};
+use state_chat::{
+    ChatRows,
+    model::{
+        Answer, Body, Content, Query, QueryKind,
+        message::{Attachment, RemovalReason},
+        query::ConversationView,
+    },
+    push,
+    push::{Kind, TargetId},
+};
 
 use crate::{
     providers::{Action, Alert, Event, Notification, Preview},

@@ -1,7 +1,7 @@
 //! The metrics of push.
 
 use metrics::{Counter, counter, gauge};
-use state_chat_services::push::Kind;
+use state_chat::push::Kind;
 
 /// Why a device got no push.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -9,8 +9,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-use state_chat::ChatRows;
-use state_chat_services::push::{self, Target};
+use state_chat::{ChatRows, push, push::Target};
 
 use crate::{
     providers::{Action, Alert, Event},

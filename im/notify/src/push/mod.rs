@@ -1,9 +1,9 @@
 //! Offline push: decides which devices to notify, and sends for the whole cluster. The protocols of
-//! the push services are in `im-notify`, and the rows in [`state_chat_services::push`].
+//! the push services are in `im-notify`, and the rows in [`state_chat::push`].
 //!
 //! # The way of a message
-//! 1. One node holds the job [`state_chat_services::push::Dispatch`]. A message makes a *round* of
-//!    its conversation due there, after a delay in which it may be read.
+//! 1. One node holds the job [`state_chat::push::Dispatch`]. A message makes a *round* of its
+//!    conversation due there, after a delay in which it may be read.
 //! 2. The planner reads the members' cursors, targets and settings, and names candidates.
 //! 3. The holder drops those whose device shows the notification already or answers a ping.
 //! 4. The rest is claimed in the log. Each push is composed from the rows just before its request.

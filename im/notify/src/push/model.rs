@@ -6,8 +6,10 @@ use proto::{
     im::{ConversationId, Sequence, UserId},
     time::LogTime,
 };
-use state_chat::ThreadCursor;
-use state_chat_services::push::{Kind, Target, TargetId};
+use state_chat::{
+    ThreadCursor,
+    push::{Kind, Target, TargetId},
+};
 
 use crate::push::{address, unread::Badge};
 

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use jiff::{Timestamp, ToSpan as _, civil::Date, tz::TimeZone};
 use proto::time::LogTime;
-use state_chat_services::push::{QuietHours, QuietPeriod, Settings};
+use state_chat::push::{QuietHours, QuietPeriod, Settings};
 
 /// How many days before and after a time are searched for periods that join the present one.
 const DAYS_AROUND: i32 = 7;

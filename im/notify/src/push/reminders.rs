@@ -8,7 +8,7 @@ use cluster_http::Error;
 use cluster_log::jobs::{Attempt, AttemptEnd, Worker};
 use futures_util::future::join_all;
 use proto::{error::NodeError, id::StreamName};
-use state_chat_services::push::{Address, Kind};
+use state_chat::push::{Address, Kind};
 use state_machine::jobs::Job;
 use state_streams::stream_details::{
     self, Reminder, SendReminders, StreamDetailsCommand, StreamDetailsDomain,

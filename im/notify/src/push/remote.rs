@@ -11,7 +11,7 @@ use proto::{
     im::UserId,
 };
 use serde::{Deserialize, Serialize};
-use state_chat_services::push::Dispatch;
+use state_chat::push::Dispatch;
 use state_machine::jobs::Job;
 use tokio::{
     task::JoinSet,

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use cluster_log::Update;
-use state_chat_services::chat_invitations::{
+use state_chat::chat_invitations::{
     ChatInvitations,
     calls::{ChatCallEvent, MESSAGE_KIND},
 };

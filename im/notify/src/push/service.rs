@@ -7,7 +7,7 @@ use im_server::{DeviceProber, ServiceContext};
 use platform_auth::{Reloadable, secret::Secret};
 use platform_runtime::{conditions::Condition, spawn};
 use proto::error::{ErrorCode, NodeError};
-use state_chat_services::push::{self, PushCommand};
+use state_chat::{push, push::PushCommand};
 use tokio::sync::Mutex;
 
 use crate::{

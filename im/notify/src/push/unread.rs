@@ -7,10 +7,13 @@ use std::{
 };
 
 use proto::{
-    im::{ChatEvent, ConversationId, Entity, UserId},
+    im::{ConversationId, UserId},
     time::LogTime,
 };
-use state_chat::{ChatRows, Unread};
+use state_chat::{
+    ChatRows, Unread,
+    model::{ChatEvent, Entity},
+};
 
 /// With fewer conversations, a user's badge is counted from the rows each time.
 const KEPT_FROM_CONVERSATIONS: usize = 16;

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use state_chat_services::sms::Kind;
+use state_chat::sms::Kind;
 
 use crate::{carriers::CarrierConfig, sms::setup::Setup};
 

@@ -1,6 +1,6 @@
 //! The countries that SMS can go to, and their time zones.
 
-use state_chat_services::sms::Country;
+use state_chat::sms::Country;
 
 const TABLE: &str = include_str!("time_zones.txt");
 

@@ -7,9 +7,9 @@ use proto::{
     store::View,
     time::LogTime,
 };
-use state_chat_services::sms::{
-    Category, Channel, Digest, Kind, NewMessage,
-    catalog::{self, Catalog, Entry},
+use state_chat::sms::{
+    Category, Channel, Digest, Kind, NewMessage, catalog,
+    catalog::{Catalog, Entry},
 };
 
 use crate::sms::{

@@ -4,7 +4,7 @@ use std::{ops::Range, time::Duration};
 
 use jiff::{Timestamp, tz::TimeZone};
 use proto::time::LogTime;
-use state_chat_services::sms::Country;
+use state_chat::sms::Country;
 
 use crate::sms::country;
 
@@ -50,7 +50,7 @@ pub(crate) fn timestamp(at: LogTime) -> Option<Timestamp> {
 #[cfg(test)]
 mod tests {
     use proto::time::LogTime;
-    use state_chat_services::sms::Country;
+    use state_chat::sms::Country;
 
     use super::{Hours, timestamp};
 

@@ -7,7 +7,7 @@ use std::{collections::BTreeMap, net::IpAddr};
 use platform_auth::secret::Secret;
 use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, Serialize};
-use state_chat_services::sms::{
+use state_chat::sms::{
     Digest, Recipient,
     codes::{Proof, Purpose},
     phones::NewPhone,

@@ -1,6 +1,6 @@
 //! SMS and voice messages: templates, routing between carriers, budgets and verification codes.
 //!
-//! Any node turns requests into commands of [`state_chat_services::sms`]. One node holds the
+//! Any node turns requests into commands of [`state_chat::sms`]. One node holds the
 //! dispatch job: it claims what is due, submits it through `im-notify`, and records what the
 //! carriers say. Numbers, texts and codes are readable only here, in memory, and are never logged.
 //!
@@ -47,7 +47,7 @@ use platform_auth::Reloadable;
 use platform_runtime::spawn;
 use proto::{error::ErrorCode, im::UserId, store::View};
 use serde_json::{Value, json};
-use state_chat_services::sms::{Digest, Dispatch, Output, SmsCommand, phones};
+use state_chat::sms::{Digest, Dispatch, Output, SmsCommand, phones};
 use state_machine::jobs::Jobs;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
@@ -221,7 +221,7 @@ impl Sms {
     }
 
     async fn submit(&self, command: &SmsCommand) -> Result<Output, Error> {
-        self.context.submit::<state_chat_services::sms::Sms>(command).await
+        self.context.submit::<state_chat::sms::Sms>(command).await
     }
 
     /// Reads rows with everything that any node has acknowledged.

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use proto::error::{ErrorCode, NodeError};
-use state_chat_services::sms::Country;
+use state_chat::sms::Country;
 
 use crate::sms::numbering_plan::{self, ascii_digit};
 

@@ -7,7 +7,7 @@ use rlibphonenumber::{
     NumberLengthType, PHONE_NUMBER_UTIL as PLANS, ParseError, PhoneNumber as ParsedNumber,
     PhoneNumberType, Region, ValidationError,
 };
-use state_chat_services::sms::Country;
+use state_chat::sms::Country;
 
 use crate::sms::{country, number::NumberError};
 

@@ -1,6 +1,6 @@
 //! What carriers say, as the log records it.
 
-use state_chat_services::sms::{Answer, AttemptId, Cause, Delivery, Outcome, Receipt, Report};
+use state_chat::sms::{Answer, AttemptId, Cause, Delivery, Outcome, Receipt, Report};
 
 use crate::{
     carriers::{Fault, Inbound, ReceiptState},
@@ -103,7 +103,7 @@ fn of_reply(setup: &Setup, inbound: &Inbound) -> Option<Vec<Report>> {
 #[cfg(test)]
 mod tests {
     use serde_json::json;
-    use state_chat_services::sms::Report;
+    use state_chat::sms::Report;
 
     use super::of_reply;
     use crate::{carriers::Inbound, sms::setup::tests::setup};

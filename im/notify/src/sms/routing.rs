@@ -2,9 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use state_chat_services::sms::{
-    Attempt, Category, Cause, Channel, Country, Fallback, Kind, Progress,
-};
+use state_chat::sms::{Attempt, Category, Cause, Channel, Country, Fallback, Kind, Progress};
 
 /// Traffic that a carrier takes.
 #[derive(Clone, Debug)]
@@ -66,7 +64,7 @@ pub(crate) fn choose<'a>(
 mod tests {
     use proto::time::LogTime;
     use serde_json::json;
-    use state_chat_services::sms::{Attempt, Category, Cause, Country, Fallback, Kind, Progress};
+    use state_chat::sms::{Attempt, Category, Cause, Country, Fallback, Kind, Progress};
 
     use super::{choose, order};
     use crate::sms::setup::tests::setup;

@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use state_chat_services::sms::{
+use state_chat::sms::{
     Channel, Charge, Country,
     limits::{WINDOW_COUNT_MAX, Window},
 };

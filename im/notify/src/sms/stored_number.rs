@@ -2,7 +2,7 @@
 //! cannot be converted, so every spelling is looked up.
 
 use proto::store::View;
-use state_chat_services::sms::{opt_outs, phones};
+use state_chat::sms::{opt_outs, phones};
 
 use crate::sms::{keys::Keys, number::PhoneNumber, numbering_plan};
 
@@ -38,16 +38,21 @@ pub(crate) fn of_opt_out(rows: &dyn View, keys: &Keys, number: PhoneNumber) -> P
 #[cfg(test)]
 mod tests {
     use proto::{
-        im::{self, Actor, ChatAction, Credential, UserId, account::NewAccount},
+        im,
+        im::{Credential, UserId, account::NewAccount},
         level::Level,
         store::{Batch, Memory},
         time::LogTime,
     };
-    use state_chat_services::sms::{
-        Sms, SmsCommand,
-        phones::{self, Authority, Binding},
+    use state_chat::{
+        domain::Chat,
+        model::{Actor, ChatAction},
+        sms::{
+            Sms, SmsCommand, phones,
+            phones::{Authority, Binding},
+        },
     };
-    use state_machine::{Domain, Machine, chat::Chat};
+    use state_machine::{Domain, Machine};
     use state_registry::DOMAINS;
 
     use super::of_account;
@@ -72,7 +77,7 @@ mod tests {
             rules: im::account::ContactRules::default(),
         };
         let action = ChatAction::ImportAccounts { accounts: vec![account] };
-        apply::<Chat>(rows, &im::ChatCommand { actor: Actor::Backend { user: None }, action });
+        apply::<Chat>(rows, &model::ChatCommand { actor: Actor::Backend { user: None }, action });
 
         let phone = keys.new_phone(&PhoneNumber::from_stored(spelling).unwrap()).unwrap();
         let binding = Binding { user, phone, authority: Authority::Backend };

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, time::Duration};
 use cluster_log::Update;
 use platform_runtime::conditions::Condition;
 use proto::error::ErrorCode;
-use state_chat_services::sms::{Country, SmsEvent, Status, counters};
+use state_chat::sms::{Country, SmsEvent, Status, counters};
 use tokio::time::{MissedTickBehavior, interval};
 
 use crate::sms::{Sms, setup::Setup};
@@ -43,7 +43,7 @@ pub(crate) fn count_refusal(code: ErrorCode) {
 
 /// Follows the log. Each event is counted by the node that submitted its command.
 pub(crate) async fn run(sms: &Sms) {
-    let mut updates = sms.context.log.subscribe::<state_chat_services::sms::Sms>();
+    let mut updates = sms.context.log.subscribe::<state_chat::sms::Sms>();
     let (mut ticks, mut half_spent, mut may_change) =
         (interval(BUDGETS_EVERY), BTreeSet::new(), true);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, ops::RangeInclusive};
 
 use proto::error::{ErrorCode, NodeError};
-use state_chat_services::sms::Country;
+use state_chat::sms::Country;
 
 /// Most characters of a text, with its signature.
 pub(crate) const TEXT_CHARS_MAX: usize = 500;
@@ -177,7 +177,7 @@ pub(crate) fn check(text: &str, forbidden_words: &[String]) -> Result<(), TextEr
 
 #[cfg(test)]
 mod tests {
-    use state_chat_services::sms::Country;
+    use state_chat::sms::Country;
 
     use super::{TextError, count_variables, render, sign, signature};
 

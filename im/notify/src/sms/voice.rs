@@ -6,7 +6,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     time::LogTime,
 };
-use state_chat_services::sms::{
+use state_chat::sms::{
     Category, Charge, Kind, NewMessage,
     calls::{CallLimits, CodeCall, Standby},
     limits::Window,
@@ -189,7 +189,7 @@ impl CodeRecipient<'_> {
 mod tests {
     use proto::{store::Memory, time::LogTime};
     use serde_json::{Value, json};
-    use state_chat_services::sms::{Channel, calls::CodeCall};
+    use state_chat::sms::{Channel, calls::CodeCall};
 
     use super::{Addressed, CodeRecipient, spoken};
     use crate::sms::{

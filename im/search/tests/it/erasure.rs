@@ -2,7 +2,8 @@
 
 use std::{collections::BTreeSet, fs, path::Path, time::Duration};
 
-use proto::im::{ChatAction, ChatReply, Sequence, command::GroupAction};
+use proto::im::Sequence;
+use state_chat::model::{ChatAction, ChatReply, command::GroupAction};
 
 use crate::node::{Node, edit, on_group, recall, text, until};
 

@@ -1,9 +1,7 @@
 //! What a search finds.
 
-use proto::{
-    im::{ChatAction, command::GroupAction, limit::SEARCH_ROWS_MAX},
-    time::LogTime,
-};
+use proto::time::LogTime;
+use state_chat::model::{ChatAction, command::GroupAction, limit::SEARCH_ROWS_MAX};
 
 use crate::node::{Node, on_group, search, text, user};
 

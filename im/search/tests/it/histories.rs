@@ -4,15 +4,15 @@ use std::time::Duration;
 
 use im_search::ERASE_WITHIN;
 use proto::{
-    im::{
-        ChatAction, MessageOptions, Sequence,
-        account::Settings,
-        command::{ConversationAction, GroupAction, ImportedMessage, MessageAction},
-        query::Search,
-    },
+    im::{Sequence, account::Settings},
     time::LogTime,
 };
 use rand::{RngExt, SeedableRng, rngs::StdRng};
+use state_chat::model::{
+    ChatAction, MessageOptions,
+    command::{ConversationAction, GroupAction, ImportedMessage, MessageAction},
+    query::Search,
+};
 
 use crate::node::{
     Node, USERS, conversation, edit, on_group, on_message, recall, search, text, user,

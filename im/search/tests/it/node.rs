@@ -12,19 +12,20 @@ use std::{
 use im_search::{ERASE_WITHIN, Feed, Host, Index, Indexer, Settings};
 use parking_lot::{Mutex, RwLock};
 use proto::{
-    im::{
-        Actor, Body, ChatAction, ChatCommand, ChatReply, ClientKey, Content, ConversationId,
-        Credential, MessageOptions, Reject, Sequence, UserId,
-        account::ContactRules,
+    im::{ClientKey, ConversationId, Credential, Reject, Sequence, UserId, account::ContactRules},
+    store::{Batch, Memory, View},
+    time::LogTime,
+};
+use state_chat::{
+    MessagePlace, SearchMethod,
+    model::{
+        Actor, Body, ChatAction, ChatCommand, ChatReply, Content, MessageOptions,
         command::{AccountAction, GroupAction, MessageAction, NewGroup, Send},
         group::{GroupInfo, GroupKind},
         message::RemovalReason,
         query::{Search, SearchResults},
     },
-    store::{Batch, Memory, View},
-    time::LogTime,
 };
-use state_chat::{MessagePlace, SearchMethod};
 use tempfile::TempDir;
 
 pub(crate) const USERS: [&str; 4] = ["ada", "bob", "cyd", "dan"];

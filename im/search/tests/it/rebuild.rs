@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use proto::im::{ChatAction, Content, limit::CONTENT_BYTES_MAX};
+use state_chat::model::{ChatAction, Content, limit::CONTENT_BYTES_MAX};
 
 use crate::node::{Node, recall, search, until};
 

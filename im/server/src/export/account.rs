@@ -4,11 +4,14 @@ use std::sync::Arc;
 
 use proto::{
     error::NodeError,
-    im::{AccountState, Answer, ConversationId, QueryKind, Role, UserId, query::ProfileView},
+    im::{AccountState, ConversationId, Role, UserId},
     store::View,
 };
 use serde_json::{Value, json};
-use state_chat::ChatRows;
+use state_chat::{
+    ChatRows,
+    model::{Answer, QueryKind, query::ProfileView},
+};
 
 use crate::export::{
     json::{ask, leave_out_merged_items, response, time, with_fields},

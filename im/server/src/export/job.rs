@@ -9,8 +9,11 @@ use cluster_log::{
 use cluster_store::{ObjectId, Redundancy, Volume};
 use platform_files::disk;
 use proto::error::NodeError;
-use state_chat_effects::files::{FileId, Media, Part, Stored, Variant};
-use state_chat_services::exports::{self, ExportCommand, ExportId, Exports, Stage, WriteExport};
+use state_chat::{
+    exports,
+    exports::{ExportCommand, ExportId, Exports, Stage, WriteExport},
+    files::{FileId, Media, Part, Stored, Variant},
+};
 use state_cluster::objects::Record;
 use tokio::sync::Semaphore;
 

@@ -2,12 +2,9 @@
 
 use im_core::requests::output;
 use platform_http::protojson::pb::{self, Json};
-use proto::{
-    im::{Answer, Content, Query, QueryKind},
-    store::View,
-    time::LogTime,
-};
+use proto::{store::View, time::LogTime};
 use serde_json::{Value, json};
+use state_chat::model::{Answer, Content, Query, QueryKind};
 
 /// Milliseconds since 1970, as a string.
 pub(crate) fn time(at: LogTime) -> String {

@@ -1,6 +1,6 @@
 //! The export of a person's data: a ZIP file behind a signed link.
 //!
-//! `state_chat_services::exports` has the requests. A job reads the rows page by page, writes the
+//! `state_chat::exports` has the requests. A job reads the rows page by page, writes the
 //! file to its node's disk, and hands it to the store, from which chat's route for files serves it
 //! at any node. An attempt leaves no checkpoint: the next one begins again.
 //!

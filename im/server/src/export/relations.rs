@@ -1,14 +1,8 @@
 //! `relations.jsonl`: friends, requests, blocks and follows.
 
-use proto::{
-    error::NodeError,
-    im::{
-        Answer, QueryKind, UserId,
-        query::{self, PageOf},
-    },
-    store::View,
-};
+use proto::{error::NodeError, im::UserId, store::View};
 use serde_json::{Value, json};
+use state_chat::model::{Answer, QueryKind, query, query::PageOf};
 
 use crate::export::{
     json::{ask, time, with_fields},

@@ -1,15 +1,8 @@
 //! `reports.jsonl`: the reports that wait for a moderator.
 
-use proto::{
-    error::NodeError,
-    im::{Body, UserId},
-    store::View,
-};
+use proto::{error::NodeError, im::UserId, store::View};
 use serde_json::{Value, json};
-use state_chat_services::{
-    exports::Requester,
-    reports::{self, Report},
-};
+use state_chat::{exports::Requester, model::Body, reports, reports::Report};
 
 use crate::export::{
     json::{own_content, time, with_fields},

@@ -8,9 +8,10 @@ use cluster_http::{
 use im_core::requests;
 use platform_http::protojson::{ProtoJson, pb};
 use proto::error::{ErrorCode, NodeError};
-use state_chat_effects::files::{Address, File};
-use state_chat_services::exports::{
-    self, Export, ExportCommand, ExportId, Exports, Requester, Stage,
+use state_chat::{
+    exports,
+    exports::{Export, ExportCommand, ExportId, Exports, Requester, Stage},
+    files::{Address, File},
 };
 use state_machine::jobs::JobStatus;
 

@@ -10,7 +10,10 @@ use proto::{
     store::View,
 };
 use serde_json::{Value, json};
-use state_chat_effects::files::{self, File, Position};
+use state_chat::{
+    files,
+    files::{File, Position},
+};
 use state_cluster::objects::{self, Record};
 
 use crate::export::{

@@ -6,12 +6,15 @@ use std::collections::BTreeMap;
 use im_core::requests::output;
 use proto::{
     error::NodeError,
-    im::{Answer, Body, ConversationId, Message, QueryKind, Sequence, UserId},
+    im::{ConversationId, Sequence, UserId},
     store::View,
     time::LogTime,
 };
 use serde_json::{Value, json};
-use state_chat::{ChatRows, Trace, TraceKind, TracePage, TraceScope, TraceSearch, find_traces};
+use state_chat::{
+    ChatRows, Trace, TraceKind, TracePage, TraceScope, TraceSearch, find_traces,
+    model::{Answer, Body, Message, QueryKind},
+};
 
 use crate::export::{
     json::{ask, leave_out_merged_items, own_content, time, wire, with_fields},

@@ -10,7 +10,7 @@ use std::{
 use cluster_store::{CachedCopy, ObjectId};
 use parking_lot::Mutex;
 use platform_files::{checked::BlockSums, disk};
-use state_chat_effects::files::{Address, FileId, Variant};
+use state_chat::files::{Address, FileId, Variant};
 use tokio::fs;
 
 /// Files that are being fetched at once; others are passed through uncached.

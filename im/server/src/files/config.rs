@@ -9,7 +9,7 @@ use std::{
 use cluster_store::{Collection, VolumeSettings};
 use platform_files::{Bucket, S3};
 use serde::{Deserialize, Serialize};
-use state_chat_effects::files::Lifetimes;
+use state_chat::files::Lifetimes;
 
 const MIB: u64 = 1 << 20;
 const DAY_S: u64 = 86_400;

@@ -12,7 +12,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-use state_chat_effects::files::FileId;
+use state_chat::files::FileId;
 
 /// Failures that a node remembers.
 pub(crate) const FAILURES_MAX: usize = 100;

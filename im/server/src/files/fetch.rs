@@ -6,7 +6,7 @@ use cluster_store::{CachedCopy, Object, ObjectId, peer_protocol::Pieces};
 use platform_files::checked::BlockSums;
 use platform_runtime::spawn;
 use proto::{error::NodeError, id::NodeId};
-use state_chat_effects::files::{Address, FileId, Part};
+use state_chat::files::{Address, FileId, Part};
 use state_machine::blobs::Place;
 use tokio::time::timeout;
 

@@ -9,7 +9,7 @@ use cluster_http::Error;
 use cluster_store::{ObjectId, Placement, Redundancy};
 use platform_files::{disk, tus::Writer};
 use proto::error::{ErrorCode, NodeError};
-use state_chat_effects::files::{Address, File, FileCommand, FileId, Media, Part, Stored, Variant};
+use state_chat::files::{Address, File, FileCommand, FileId, Media, Part, Stored, Variant};
 use tokio::fs;
 
 use crate::{

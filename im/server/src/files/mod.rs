@@ -1,6 +1,6 @@
 //! Files in chat: resumable uploads, signed links and quota.
 //!
-//! The log has a row for each file (`state_chat_effects::files`), and the store keeps its bytes. An
+//! The log has a row for each file (`state_chat::files`), and the store keeps its bytes. An
 //! upload grows at the node that created it, and other nodes pass its chunks there. When it is
 //! complete, that node prepares it, asks the back end, has other nodes or S3 take it, and only then
 //! records it as stored and answers. Any node serves any file.

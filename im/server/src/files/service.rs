@@ -9,7 +9,10 @@ use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use platform_files::tus::Uploads;
 use proto::{error::ErrorCode, id::NodeId};
-use state_chat_effects::files::{self, File, FileCommand, FileId, Part, Tombstone};
+use state_chat::{
+    files,
+    files::{File, FileCommand, FileId, Part, Tombstone},
+};
 use state_cluster::objects;
 use tokio::sync::Semaphore;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};

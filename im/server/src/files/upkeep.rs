@@ -6,7 +6,10 @@ use std::{io, sync::Arc, time::Duration};
 use cluster_log::{Subscription, Update};
 use cluster_store::stems_in;
 use platform_runtime::spawn;
-use state_chat_effects::files::{self, FileEvent, FileId, Files, Tombstone};
+use state_chat::{
+    files,
+    files::{FileEvent, FileId, Files, Tombstone},
+};
 use tokio::{sync::Notify, time::timeout};
 
 use crate::files::{

@@ -11,7 +11,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     im::UserId,
 };
-use state_chat_effects::files::{
+use state_chat::files::{
     File, FileCommand, FileId, NAME_BYTES_MAX, NewFile, Stage, Tombstone, Upload,
 };
 

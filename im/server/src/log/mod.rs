@@ -17,14 +17,14 @@ use im_search::Index;
 use proto::{
     error::ErrorCode,
     id::NodeId,
-    im::{
-        Actor, Answer, ChatAction, ChatCommand, ChatEvent, Query, QueryKind, Reject, UserId,
-        reject::LimitKind,
-    },
+    im::{Reject, UserId, reject::LimitKind},
     store::View,
     time::LogTime,
 };
-use state_machine::chat::Chat;
+use state_chat::{
+    domain::Chat,
+    model::{Actor, Answer, ChatAction, ChatCommand, ChatEvent, Query, QueryKind},
+};
 use tokio::sync::mpsc;
 
 use self::search::Searches;

@@ -7,7 +7,7 @@ use cluster_log::{
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
 use proto::error::NodeError;
-use state_chat_services::erasures::{ErasureCommand, Erasures, RemoveMessages, Round};
+use state_chat::erasures::{ErasureCommand, Erasures, RemoveMessages, Round};
 use tokio::{
     sync::Semaphore,
     time::{Instant, sleep},

@@ -6,8 +6,12 @@ use cluster_log::{
     LogClient,
     jobs::{Attempt, AttemptEnd, Runner, Worker},
 };
-use proto::im::{Actor, ChatAction, ChatCommand, LiveChatId, live_chat::LiveChatAction};
-use state_machine::chat::{Chat, EndLiveChat};
+use proto::im::{LiveChatId, live_chat::LiveChatAction};
+use state_chat::{
+    domain::Chat,
+    model::{Actor, ChatAction, ChatCommand},
+};
+use state_machine::chat_table::EndLiveChat;
 use state_streams::stream_details;
 
 /// Runs the jobs that closing rooms leave. They do nothing unless calls have live chats.

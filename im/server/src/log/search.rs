@@ -8,9 +8,10 @@ use im_search::Index;
 use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError, Retry},
-    im::{Answer, UserId, query::Search},
+    im::UserId,
     store::{Direction, ScanControl, View},
 };
+use state_chat::model::{Answer, query::Search};
 use tokio::sync::Semaphore;
 
 /// Searches that run or wait; more are refused.

@@ -1,6 +1,6 @@
 //! Logins of accounts at the organisation's OpenID provider.
 //!
-//! `platform-http` has the protocol, and `state_chat_services::oidc_bindings` the rows. The result
+//! `platform-http` has the protocol, and `state_chat::oidc_bindings` the rows. The result
 //! is an ordinary login, but it ends after `session_h`, or when the provider refuses the person
 //! or has long stopped confirming them.
 //!
@@ -21,7 +21,7 @@ use platform_http::oidc::Provider;
 use platform_runtime::spawn;
 use proto::{im::UserId, store::View};
 use serde_json::{Value, json};
-use state_chat_services::oidc_bindings::{self, OidcBinding};
+use state_chat::{oidc_bindings, oidc_bindings::OidcBinding};
 use tokio::sync::watch;
 
 pub use self::config::{AccountOidcConfig, AccountOidcError};

@@ -3,8 +3,9 @@
 use platform_http::oidc::Identity;
 use proto::{
     folding::{folded, without_marks},
-    im::{UserId, limit::NAME_BYTES_MAX},
+    im::UserId,
 };
+use state_chat::model::limit::NAME_BYTES_MAX;
 
 /// It leaves room for a number within an id's 64 bytes.
 const STEM_BYTES_MAX: usize = 40;

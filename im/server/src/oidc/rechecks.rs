@@ -11,10 +11,12 @@ use platform_auth::{Reloadable, secret::Secrets};
 use platform_http::oidc::{Claims, CurrentClaims, FreshTokens, Identity, Provider, Refreshed};
 use platform_runtime::conditions::Condition;
 use proto::{im::UserId, level::Rule, time::LogTime};
-use state_chat::ChatRows;
-use state_chat_services::oidc_bindings::{
-    self, OidcBindings, OidcCommand,
-    rechecks::{self, Recheck, RecheckStep},
+use state_chat::{
+    ChatRows, oidc_bindings,
+    oidc_bindings::{
+        OidcBindings, OidcCommand, rechecks,
+        rechecks::{Recheck, RecheckStep},
+    },
 };
 use tokio::sync::watch;
 

@@ -15,13 +15,14 @@ use platform_http::{
 };
 use proto::{
     error::{ErrorCode, NodeError},
-    im::{
-        ChatAction, ChatCommand, Credential, DeviceId, Platform, Profile, UserId,
-        command::AccountAction, limit::NAME_BYTES_MAX,
-    },
+    im::{Credential, DeviceId, Platform, Profile, UserId},
 };
-use state_chat::ChatRows;
-use state_chat_services::oidc_bindings::{self, OidcBindings, OidcCommand, OidcSubject};
+use state_chat::{
+    ChatRows,
+    model::{ChatAction, ChatCommand, command::AccountAction, limit::NAME_BYTES_MAX},
+    oidc_bindings,
+    oidc_bindings::{OidcBindings, OidcCommand, OidcSubject},
+};
 use tokio::time::Instant;
 
 use super::{OidcLogins, names};

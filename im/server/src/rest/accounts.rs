@@ -18,13 +18,15 @@ use platform_http::{
 use proto::{
     error::ErrorCode,
     im::{
-        Answer, ChatCommand, ChatReply, Query,
         account::{AccountState, Credential, NewAccount},
-        command::{AccountAction, ChatAction, Keep},
-        event::ImportResult,
         id::UserId,
-        query::{PageOf, QueryKind},
     },
+};
+use state_chat::model::{
+    Answer, ChatCommand, ChatReply, Query,
+    command::{AccountAction, ChatAction, Keep},
+    event::ImportResult,
+    query::{PageOf, QueryKind},
 };
 use tokio::time::Instant;
 
@@ -206,7 +208,7 @@ pub(super) fn page_of<K>(
             "limit" => {
                 let limit: usize =
                     value.parse().map_err(|_| Error::field("limit", "this is not a number"))?;
-                page.limit = limit.clamp(1, proto::im::limit::PAGE_MAX);
+                page.limit = limit.clamp(1, state_chat::model::limit::PAGE_MAX);
             }
             _ => {}
         }
@@ -366,8 +368,8 @@ async fn presence(
     let names = lists.flat_map(|list| list.split(',')).filter(|name| !name.is_empty());
     let users = names.map(|name| requests::user(&request.caller.reach, "users", name));
     let users = users.collect::<Result<BTreeSet<_>, _>>()?;
-    if users.len() > proto::im::limit::PAGE_MAX {
-        return Err(Error::TooMany { what: "users", limit: proto::im::limit::PAGE_MAX });
+    if users.len() > state_chat::model::limit::PAGE_MAX {
+        return Err(Error::TooMany { what: "users", limit: state_chat::model::limit::PAGE_MAX });
     }
     let blockers = match &request.caller.user {
         Some(viewer) => chat.blockers(viewer, &users).await?,

@@ -19,9 +19,9 @@ use platform_auth::{AuthError, Token, lineage::Lineage};
 use proto::{
     error::{ErrorCode, NodeError},
     id::ApplicationName,
-    im::{AccountState, UserId, command::Actor},
+    im::{AccountState, UserId},
 };
-use state_chat::ChatRows;
+use state_chat::{ChatRows, model::command::Actor};
 use tokio::time::Instant;
 
 use crate::Chat;

@@ -13,15 +13,19 @@ use platform_http::protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,
-    im::{
-        self, ChatReply, ConversationId, MessageOptions, Sequence, UserId,
+    im::{ConversationId, Sequence, UserId},
+};
+use state_chat::{
+    ChatRows,
+    chat_invitations::{
+        ChatInvitationCommand, ChatInvitations, callers, calls,
+        calls::{Call, ChatCallAction, RINGING_MEMBERS_MAX, ROOM_PREFIX},
+    },
+    model,
+    model::{
+        ChatReply, MessageOptions,
         command::{Actor, Send},
     },
-};
-use state_chat::ChatRows;
-use state_chat_services::chat_invitations::{
-    ChatInvitationCommand, ChatInvitations, callers,
-    calls::{self, Call, ChatCallAction, RINGING_MEMBERS_MAX, ROOM_PREFIX},
 };
 use tokio::time::Instant;
 
@@ -212,9 +216,9 @@ fn check_enabled(chat: &Chat) -> Result<(), Error> {
 
 async fn send_message(chat: &Chat, caller: &ChatCaller, send: Send) -> Result<Sequence, Error> {
     // A call can be started without a look at the conversation.
-    let action =
-        im::ChatAction::Send(Box::new(send)).having_seen(im::command::Seen::UpTo(Sequence(0)));
-    let command = im::ChatCommand { actor: caller.actor(), action };
+    let action = model::ChatAction::Send(Box::new(send))
+        .having_seen(model::command::Seen::UpTo(Sequence(0)));
+    let command = model::ChatCommand { actor: caller.actor(), action };
     let ChatReply::Sent { seq, .. } =
         chat.change_reviewed(command, ReviewOptions::default()).await?
     else {

@@ -9,10 +9,12 @@ use cluster_http::{
 };
 use im_core::live_chat::gifts::{write_envelope, write_share};
 use platform_http::protojson::{ProtoJson, pb};
-use proto::{error::ErrorCode, im::limit::PAGE_MAX};
-use state_chat_services::{
+use proto::error::ErrorCode;
+use state_chat::{
     audience::Words,
-    envelopes::{self, EnvelopeCommand, EnvelopeId, Envelopes, Output, Terms},
+    envelopes,
+    envelopes::{EnvelopeCommand, EnvelopeId, Envelopes, Output, Terms},
+    model::limit::PAGE_MAX,
 };
 
 use super::{ChatCaller, live_chat::room_of, read};

@@ -14,11 +14,16 @@ use platform_http::protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
-    im::{self, ChatAction, GroupId, UserId, command::AccountAction},
+    im::{GroupId, UserId},
     store::View,
     time::LogTime,
 };
-use state_chat_services::erasures::{self, Erasure, ErasureCommand, Erasures, Output, Removal};
+use state_chat::{
+    erasures,
+    erasures::{Erasure, ErasureCommand, Erasures, Output, Removal},
+    model,
+    model::{ChatAction, command::AccountAction},
+};
 
 use super::{ChatCaller, accounts::page_of, repetition::Repetition};
 use crate::Chat;
@@ -102,7 +107,7 @@ async fn delete_account(
 
     if erase != Some(true) {
         let action = ChatAction::Account { user, action: AccountAction::Delete };
-        chat.change(im::ChatCommand { actor, action }).await?;
+        chat.change(model::ChatCommand { actor, action }).await?;
         return Ok(Reply::new(ProtoJson(pb::AccountDeletion::default())));
     }
 

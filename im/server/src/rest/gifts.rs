@@ -7,10 +7,11 @@ use cluster_http::{
 };
 use im_core::live_chat::gifts::write_ranking;
 use platform_http::protojson::{ProtoJson, pb};
-use proto::{error::ErrorCode, im::limit::PAGE_MAX};
-use state_chat_services::{
+use proto::error::ErrorCode;
+use state_chat::{
     audience::Words,
     gifts::{Gift, GiftCommand, Gifts, Ranking},
+    model::limit::PAGE_MAX,
 };
 
 use super::{ChatCaller, live_chat::room_of, read};

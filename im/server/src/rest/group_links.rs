@@ -9,13 +9,14 @@ use im_core::requests;
 use platform_http::protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
-    im::{
-        self, ConversationId, GroupId, UserId,
-        command::{GroupAction, Guard},
-    },
+    im::{ConversationId, GroupId, UserId},
 };
-use state_chat::ChatRows;
-use state_chat_services::chat_invitations::{ChatInvitationCommand, ChatInvitations, links};
+use state_chat::{
+    ChatRows,
+    chat_invitations::{ChatInvitationCommand, ChatInvitations, links},
+    model,
+    model::command::{GroupAction, Guard},
+};
 
 use super::{ChatCaller, read, repetition::Repetition};
 use crate::{Chat, review::ReviewOptions};
@@ -134,9 +135,9 @@ async fn join(
     let id = group.clone();
     let maker = chat.shared.log.read(move |rows| links::maker(rows, &id)).await?;
     let join = GroupAction::JoinByLink { maker };
-    let command = im::ChatCommand {
+    let command = model::ChatCommand {
         actor: Chat::by_backend(Some(user.clone())),
-        action: im::ChatAction::Group { group: group.clone(), action: join }.with_guard(guard),
+        action: model::ChatAction::Group { group: group.clone(), action: join }.with_guard(guard),
     };
     chat.change_reviewed(command, ReviewOptions::default()).await?;
     describe(chat, group, user).await

@@ -9,9 +9,13 @@ use cluster_http::{
 };
 use im_core::requests;
 use platform_http::protojson::{ProtoJson, pb};
-use proto::{error::ErrorCode, im::limit::PAGE_MAX};
-use state_chat::GroupModerator;
-use state_chat_services::reports::{self, GroupVerdict, ReportCommand, Scope};
+use proto::error::ErrorCode;
+use state_chat::{
+    GroupModerator,
+    model::limit::PAGE_MAX,
+    reports,
+    reports::{GroupVerdict, ReportCommand, Scope},
+};
 
 use super::{
     ChatCaller,

@@ -7,8 +7,11 @@ use cluster_http::{
 };
 use im_core::requests::{self, output};
 use platform_http::protojson::{ProtoJson, pb};
-use proto::im::{Answer, ConversationId, id::GroupId, query::QueryKind};
-use state_chat::ChatRows;
+use proto::im::{ConversationId, id::GroupId};
+use state_chat::{
+    ChatRows,
+    model::{Answer, query::QueryKind},
+};
 
 use super::{ChatCaller, accounts::page_of, own_page::own_page};
 use crate::Chat;

@@ -15,12 +15,9 @@ use platform_http::protojson::{
     normalise::{self, Transport},
     pb,
 };
-use proto::im::{
-    ChatCommand, Query,
-    command::Seen,
-    id::{ClientKey, Sequence, UserId},
-};
+use proto::im::id::{ClientKey, Sequence, UserId};
 use serde_json::{Map, Value};
+use state_chat::model::{ChatCommand, Query, command::Seen};
 
 use super::{
     ChatCaller,

@@ -19,14 +19,15 @@ use prost::Message as _;
 use proto::{
     error::{ErrorCode, NodeError},
     id::Identity,
-    im::{
-        Answer, ChatAction, ChatCommand, ChatReply, LiveChatAction, LiveChatId, LiveChatLease,
-        Query, Restriction, query::QueryKind,
-    },
+    im::{LiveChatAction, LiveChatId, LiveChatLease, Restriction},
     time::LogTime,
 };
-use state_streams::chat_moderation::{
-    self, ChatModeration, ChatModerationCommand, GuestName, NAME_BYTES_MAX, Pin, Sender, SlowMode,
+use state_chat::{
+    chat_moderation,
+    chat_moderation::{
+        ChatModeration, ChatModerationCommand, GuestName, NAME_BYTES_MAX, Pin, Sender, SlowMode,
+    },
+    model::{Answer, ChatAction, ChatCommand, ChatReply, Query, query::QueryKind},
 };
 use tokio::time::Instant;
 

@@ -3,7 +3,7 @@
 use std::{fmt::Display, str::FromStr};
 
 use cluster_http::Error;
-use proto::im::{
+use state_chat::model::{
     Answer, Query, QueryKind,
     query::{Page, PageOf},
 };

@@ -7,15 +7,17 @@ use im_core::token::User;
 use platform_http::password::PasswordHash;
 use proto::{
     error::{ErrorCode, NodeError},
-    im::{
+    im::{account::Credential, id::UserId},
+};
+use state_chat::{
+    model::{
         Answer, ChatCommand, Query,
-        account::Credential,
         command::{AccountAction, ChatAction},
-        id::UserId,
         query::QueryKind,
     },
+    oidc_bindings,
+    sms::phones,
 };
-use state_chat_services::{oidc_bindings, sms::phones};
 
 use super::sessions::{PasswordUse, check_password};
 use crate::Chat;

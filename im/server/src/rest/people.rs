@@ -6,8 +6,11 @@ use cluster_http::{
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
 use platform_http::protojson::{ProtoJson, pb};
-use proto::im::{Profile, UserId};
-use state_chat::{FindableByDefault, PeopleSearch, folded, without_marks};
+use proto::{
+    folding::{folded, without_marks},
+    im::{Profile, UserId},
+};
+use state_chat::{FindableByDefault, PeopleSearch};
 use tokio::time::Instant;
 
 use super::ChatCaller;

@@ -11,9 +11,8 @@ use cluster_http::{
     rest::{encode, idempotency_key},
 };
 use platform_http::protojson::{ProtoJson, pb};
-use proto::im::command::RequestKey;
 use serde_json::{Map, Value};
-use state_chat::KeyedRequest;
+use state_chat::{KeyedRequest, model::command::RequestKey};
 use tokio::time::Instant;
 
 use super::ChatCaller;

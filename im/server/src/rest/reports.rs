@@ -15,16 +15,18 @@ use prost::Message as _;
 use proto::{
     error::ErrorCode,
     id::ApplicationName,
-    im::{
-        Body, Content, Sequence, UserId,
+    im::{Sequence, UserId},
+    store::View,
+};
+use state_chat::{
+    files::Address,
+    model::{
+        Body, Content,
         limit::PAGE_MAX,
         message::{Edit, RemovalReason},
     },
-    store::View,
-};
-use state_chat_effects::files::Address;
-use state_chat_services::reports::{
-    self, Complaint, Reason, Report, ReportCommand, Reports, Scope, Subject, UserComplaint,
+    reports,
+    reports::{Complaint, Reason, Report, ReportCommand, Reports, Scope, Subject, UserComplaint},
 };
 
 use super::{

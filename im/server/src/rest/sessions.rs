@@ -18,17 +18,22 @@ use platform_http::protojson::{ProtoJson, pb};
 use proto::{
     error::ErrorCode,
     im::{
-        Answer, ChatCommand, ChatReply, Platform, Query,
+        Platform,
         account::{AccountState, Credential},
-        command::{AccountAction, ChatAction, Login},
         id::{DeviceId, SessionId, UserId},
-        query::QueryKind,
         reject::Reject,
     },
     time::LogTime,
 };
-use state_chat::ChatRows;
-use state_chat_services::oidc_bindings;
+use state_chat::{
+    ChatRows,
+    model::{
+        Answer, ChatCommand, ChatReply, Query,
+        command::{AccountAction, ChatAction, Login},
+        query::QueryKind,
+    },
+    oidc_bindings,
+};
 use state_machine::endings::{self, Thing};
 use tokio::time::Instant;
 

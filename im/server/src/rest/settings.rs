@@ -9,10 +9,8 @@ use cluster_http::{
 };
 use im_core::requests::{self, output::millis};
 use platform_http::protojson::{ProtoJson, pb};
-use proto::im::{
-    Answer, ChatCommand, Query, Settings, account::DevicePolicy, command::ChatAction,
-    query::QueryKind,
-};
+use proto::im::{Settings, account::DevicePolicy};
+use state_chat::model::{Answer, ChatCommand, Query, command::ChatAction, query::QueryKind};
 
 use super::ChatCaller;
 use crate::Chat;

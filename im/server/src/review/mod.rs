@@ -13,9 +13,10 @@ use cluster_http::Provenance;
 use futures_util::future::BoxFuture;
 use proto::{
     error::NodeError,
-    im::{ChatAction, DeviceId, UserId},
+    im::{DeviceId, UserId},
 };
 pub use rooms_signal::livekit::captions::Caption;
+use state_chat::model::ChatAction;
 
 pub use self::subject::{LiveMessage, ReviewKind, ReviewSubject, SignUp, Upload};
 

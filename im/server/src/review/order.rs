@@ -10,7 +10,8 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use proto::im::{Actor, ChatAction, ChatCommand, ConversationId, UserId};
+use proto::im::{ConversationId, UserId};
+use state_chat::model::{Actor, ChatAction, ChatCommand};
 use tokio::sync::oneshot;
 
 /// Requests that keep their order.

@@ -1,8 +1,9 @@
 //! What a back end is asked about.
 
 use im_core::wire::pb;
-use proto::im::{
-    ChatAction, ChatCommand, LiveChatId, Profile, UserId,
+use proto::im::{LiveChatId, Profile, UserId};
+use state_chat::model::{
+    ChatAction, ChatCommand,
     command::{AccountAction, GroupAction, MessageAction, RelationAction},
 };
 

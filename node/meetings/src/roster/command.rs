@@ -5,16 +5,20 @@ use std::collections::BTreeSet;
 use cluster_http::Error;
 use proto::{
     im::{
-        Actor, ChatAction, ChatCommand, ClientKey, Credential, GroupId, GroupKind, Profile, Role,
-        UserId,
+        ClientKey, Credential, GroupId, NewMember, Profile, Role, UserId,
         account::{ContactRules, NewAccount},
-        command::{AccountAction, ExtraRules, GroupAction, NewGroup, NewMember, ProfileChange},
-        group::{GroupInfo, GroupRules, InviteRule},
-        limit::IMPORT_MAX,
     },
     time::LogTime,
 };
-use state_calls::rosters::RosterCommand;
+use state_chat::{
+    model::{
+        Actor, ChatAction, ChatCommand, GroupKind,
+        command::{AccountAction, ExtraRules, GroupAction, NewGroup, ProfileChange},
+        group::{GroupInfo, GroupRules, InviteRule},
+        limit::IMPORT_MAX,
+    },
+    rosters::RosterCommand,
+};
 
 use super::{
     passwords::IssuedPassword,

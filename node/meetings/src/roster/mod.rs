@@ -2,7 +2,7 @@
 //!
 //! A request says what should exist. It is compared with the rows, which gives a [`Plan`]: the
 //! account that each line means, the group that each name means, and all problems. A preview only
-//! shows the plan. An import turns it into one command of `state_calls::rosters`. Nothing is ever
+//! shows the plan. An import turns it into one command of `state_chat::rosters`. Nothing is ever
 //! removed, and no password is reset, so a list can be sent any number of times.
 //!
 //! Codemap: `bodies` requests and responses; `plan` the comparison; `matching` which account a line
@@ -27,7 +27,7 @@ use cluster_http::{
 use im_server::{Chat, rest::ChatCaller};
 use media_library::api::LibraryJson;
 use proto::{error::ErrorCode, im::UserId, store::View};
-use state_calls::rosters::Rosters;
+use state_chat::rosters::Rosters;
 use tokio::sync::Mutex;
 
 use self::{

@@ -4,12 +4,12 @@ use std::collections::HashMap;
 
 use cluster_http::{Error, idempotency};
 use proto::{
-    im::{AccountState, ConversationId, GroupId, Role, UserId, limit::NAME_BYTES_MAX},
+    folding::{folded, without_marks},
+    im::{AccountState, ConversationId, GroupId, Role, UserId},
     store::View,
     time::LogTime,
 };
-use state_calls::rosters;
-use state_chat::{ChatRows, NameDigest, folded, without_marks};
+use state_chat::{ChatRows, NameDigest, model::limit::NAME_BYTES_MAX, rosters};
 
 use super::{
     bodies::{RosterCause, RosterLine, RosterProblem},

@@ -11,7 +11,7 @@ use argon2::{
 };
 use aws_lc_rs::{digest, pbkdf2};
 use base64::{Engine as _, engine::general_purpose::STANDARD_NO_PAD};
-use proto::im::limit::CREDENTIAL_BYTES_MAX;
+use proto::im::account::CREDENTIAL_BYTES_MAX;
 
 const BCRYPT_COST_MIN: u32 = 4;
 const BCRYPT_COST_MAX: u32 = 15;

@@ -6,10 +6,8 @@ use cluster_http::Error;
 use im_core::requests::{self, ChatRequest, FrameGuard, RequestActor, output};
 use proto::{
     im::{
-        Actor, Answer, ChatAction, ChatCommand, ChatEvent, ClientKey, Credential, Entity, Query,
-        QueryKind, UserId,
+        ClientKey, Credential, UserId,
         account::{ContactRules, Settings},
-        command::AccountAction,
     },
     level::Level,
     store::{Batch, Memory},
@@ -19,7 +17,13 @@ use sdk_core::{
     Now,
     pb::{self, client_frame::Body as Request, server_frame::Body as Response},
 };
-use state_chat::{TraceScope, TraceSearch};
+use state_chat::{
+    TraceScope, TraceSearch,
+    model::{
+        Actor, Answer, ChatAction, ChatCommand, ChatEvent, Entity, Query, QueryKind,
+        command::AccountAction,
+    },
+};
 
 use crate::Violation;
 
@@ -174,7 +178,11 @@ impl Log {
         self.append(now, &ChatCommand { actor: Actor::Backend { user: None }, action }).map(drop)
     }
 
-    fn append(&mut self, now: Now, command: &ChatCommand) -> Result<proto::im::ChatReply, Error> {
+    fn append(
+        &mut self,
+        now: Now,
+        command: &ChatCommand,
+    ) -> Result<state_chat::model::ChatReply, Error> {
         let mut batch = Batch::new();
         let output = state_chat::apply(&self.rows, LogTime(now.unix_ms), command, &mut batch)?;
         self.rows.write(batch.clone());

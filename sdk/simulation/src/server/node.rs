@@ -9,14 +9,12 @@ use im_core::{
     wire::Codec,
 };
 use parking_lot::RwLock;
-use proto::{
-    im::{Answer, Query, QueryKind},
-    level::Level,
-    store::Memory,
-    time::LogTime,
-};
+use proto::{level::Level, store::Memory, time::LogTime};
 use sdk_core::{Now, pb};
-use state_chat::ChatRows;
+use state_chat::{
+    ChatRows,
+    model::{Answer, Query, QueryKind},
+};
 use tokio::time::Instant;
 
 use super::log::Log;

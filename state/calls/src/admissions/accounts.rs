@@ -6,7 +6,7 @@ use aws_lc_rs::digest::{SHA256, digest};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use proto::{
     id::{Identity, RoomName},
-    im::{AccountState, ChatEvent, UserId},
+    im::{AccountState, UserId},
     level::{Level, Rule},
     room::{
         LeaveReason,
@@ -14,7 +14,7 @@ use proto::{
     },
     store::View,
 };
-use state_machine::{Domain as _, State, Transaction};
+use state_machine::{Domain as _, State, Transaction, chat_table::AccountEvent};
 
 use super::{AdmissionAction, AdmissionCommand, Admissions, breakouts::act, visitors};
 
@@ -73,9 +73,9 @@ fn pseudonym(salt: &str, user: &str) -> String {
 /// Removes a disabled or deleted account from its meetings, as their hosts would. The hosts so see
 /// who is missing, and can let them in again once the account is enabled. An account whose tokens
 /// are only revoked is disconnected, and may knock again.
-pub(super) fn follow_chat(tx: &mut Transaction<'_>, events: &[ChatEvent]) {
+pub(super) fn follow_accounts(tx: &mut Transaction<'_>, events: &[AccountEvent]) {
     for event in events {
-        let ChatEvent::AccountChanged { user, state, .. } = event else { continue };
+        let AccountEvent::Changed { user, state } = event else { continue };
         if *state != AccountState::Active {
             for (meeting, identity) in visits_of(tx.state(), user) {
                 remove(tx, &meeting, &identity);

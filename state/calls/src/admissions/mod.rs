@@ -34,7 +34,8 @@ use serde_json::json;
 use state_machine::{
     Domain, Growth, Tick, Transaction, admission_table,
     application_sweep::{ROWS_EACH, Sweep},
-    chat::{self, ChatChange},
+    chat_table,
+    chat_table::AccountEvent,
     hosting::{MeetingRules, forget_given_names, save_phase, save_rules},
     outbox, owned_room_table,
     restore::report,
@@ -221,9 +222,9 @@ impl Domain for Admissions {
         }
     }
 
-    fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
+    fn follow_accounts(tx: &mut Transaction<'_>, events: &[AccountEvent]) {
         if tx.level.has(Rule::VerifiedNames) {
-            accounts::follow_chat(tx, change.events);
+            accounts::follow_accounts(tx, events);
         }
     }
 
@@ -347,7 +348,7 @@ fn set_waiting_room(tx: &mut Transaction<'_>, admission: &mut RoomAdmission, is_
     let was_on = core::mem::replace(&mut admission.waiting_room, is_on);
     let is_closed = tx.state().rooms.room(&admission.room).is_none();
     if was_on && !is_on && is_closed && tx.level.has(Rule::ChatEndsWithWaitingRoom) {
-        chat::end_live_chat(tx, &admission.room);
+        chat_table::end_live_chat(tx, &admission.room);
     }
 }
 
@@ -389,7 +390,7 @@ fn end_closed_meeting(
 ) -> Result<(), NodeError> {
     // The next meeting may have begun since the command was made.
     let is_closed = tx.state().rooms.room(&admission.room).is_none();
-    let had_chat = is_closed && chat::end_live_chat(tx, &admission.room);
+    let had_chat = is_closed && chat_table::end_live_chat(tx, &admission.room);
     if !(had_chat || (is_closed && admission.has_meeting())) {
         return Err(Reject::RoomNotFound { room: admission.room.clone() }.into());
     }

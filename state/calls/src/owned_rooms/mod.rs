@@ -29,12 +29,8 @@ use proto::{
     store::View,
 };
 use state_machine::{
-    Domain, Growth, Tick, Transaction,
-    application_sweep::Sweep,
-    chat::ChatChange,
-    endings::{self, Thing},
-    hosting::{self, MeetingRules},
-    owned_room_table, standing_table,
+    Domain, Growth, Tick, Transaction, application_sweep::Sweep, chat_table::AccountEvent, endings,
+    endings::Thing, hosting, hosting::MeetingRules, owned_room_table, standing_table,
 };
 pub use state_machine::{
     owned_room_table::{OwnerPolicy, Ownership, ROOMS_OF_ACCOUNT_MAX},
@@ -122,9 +118,9 @@ impl Domain for OwnedRooms {
         }
     }
 
-    fn follow_chat(tx: &mut Transaction<'_>, change: &ChatChange<'_>) {
+    fn follow_accounts(tx: &mut Transaction<'_>, events: &[AccountEvent]) {
         if tx.level.has(Rule::OwnedRooms) {
-            owners::follow_chat(tx, change.events);
+            owners::follow_accounts(tx, events);
         }
     }
 

@@ -9,16 +9,17 @@ use alloc::{vec, vec::Vec};
 use proto::{
     error::{ErrorCode, NodeError},
     id::{Identity, RoomName},
-    im::{AccountState, ChatEvent, SessionId, UserId},
+    im::{AccountState, SessionId, UserId},
     room::{
         LeaveReason, RoomCommand,
         command::{ParticipantAction, RoomAction},
     },
     store::View,
 };
-use state_chat::ChatRows;
 use state_machine::{
-    Domain as _, Transaction, egress, ingress, owned_room_table,
+    Domain as _, Transaction, chat_table,
+    chat_table::AccountEvent,
+    egress, ingress, owned_room_table,
     rooms::Rooms,
     standing_table::{self, StandingTier, is_login, login_identity},
 };
@@ -43,7 +44,7 @@ pub fn may_own(rows: &dyn View, policy: OwnerPolicy, user: &UserId) -> bool {
         OwnerPolicy::All => true,
         OwnerPolicy::None => false,
     };
-    let account = ChatRows(rows).account(user);
+    let account = chat_table::account(rows, user);
     is_allowed && account.is_some_and(|account| account.state == AccountState::Active)
 }
 
@@ -66,7 +67,7 @@ pub(super) fn check_transfer(
     if user.is_some() {
         // Otherwise an owner could undo the suspension of their links.
         check_may_own(tx, owner)?;
-        if ChatRows(tx).has_blocked(to, owner) {
+        if chat_table::has_blocked(tx, to, owner) {
             return Err(ErrorCode::Blocked.into());
         }
     }
@@ -74,7 +75,7 @@ pub(super) fn check_transfer(
     // Its name has the prefix of its application for good.
     let is_of_same_application =
         tx.state().applications.have_same_owner(owner.as_str(), to.as_str());
-    let account = ChatRows(tx).account(to).filter(|_| is_of_same_application);
+    let account = chat_table::account(tx, to).filter(|_| is_of_same_application);
     if account.is_none_or(|account| account.state == AccountState::Deleted) {
         let message = "to: the owner's application has no account with this user name";
         return Err(NodeError::new(ErrorCode::AccountNotFound, message));
@@ -91,7 +92,7 @@ pub(super) fn mark(
     user: &UserId,
     is_marked: bool,
 ) -> Result<(), NodeError> {
-    let account = ChatRows(tx).account(user);
+    let account = chat_table::account(tx, user);
     if account.is_none_or(|account| account.state == AccountState::Deleted) {
         return Err(ErrorCode::AccountNotFound.into());
     }
@@ -136,7 +137,7 @@ pub(super) fn note_host(
 ) -> Result<(), NodeError> {
     check_may_own(tx, owner)?;
     // It may have ended since the request was checked.
-    let logins = ChatRows(tx).account(owner).map(|account| account.sessions).unwrap_or_default();
+    let logins = chat_table::account(tx, owner).map(|account| account.sessions).unwrap_or_default();
     if login.is_some_and(|login| !logins.contains(&login)) {
         return Err(ErrorCode::SessionEnded.into());
     }
@@ -156,13 +157,13 @@ pub(super) fn note_host(
     Ok(())
 }
 
-pub(super) fn follow_chat(tx: &mut Transaction<'_>, events: &[ChatEvent]) {
+pub(super) fn follow_accounts(tx: &mut Transaction<'_>, events: &[AccountEvent]) {
     for event in events {
         match event {
-            ChatEvent::AccountChanged { user, state: AccountState::Deleted, .. } => erase(tx, user),
+            AccountEvent::Changed { user, state: AccountState::Deleted } => erase(tx, user),
             // The tokens that back ends have signed for the account are revoked.
-            ChatEvent::AccountChanged { user, state, .. } => {
-                let account = ChatRows(tx).account(user);
+            AccountEvent::Changed { user, state } => {
+                let account = chat_table::account(tx, user);
                 let has_login = account.is_some_and(|account| !account.sessions.is_empty());
                 if *state == AccountState::Active && !has_login {
                     end_meetings_of(tx, user);
@@ -170,8 +171,7 @@ pub(super) fn follow_chat(tx: &mut Transaction<'_>, events: &[ChatEvent]) {
                 review_all_of(tx, user);
                 end_login(tx, user, None);
             }
-            ChatEvent::SessionEnded { user, session, .. } => end_login(tx, user, Some(*session)),
-            _ => {}
+            AccountEvent::LoginEnded { user, session } => end_login(tx, user, Some(*session)),
         }
     }
 }

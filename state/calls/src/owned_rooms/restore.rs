@@ -9,8 +9,7 @@ use proto::{
     im::{AccountState, UserId},
     store::View,
 };
-use state_chat::ChatRows;
-use state_machine::{Transaction, owned_room_table, restore::report, standing_table};
+use state_machine::{Transaction, chat_table, owned_room_table, restore::report, standing_table};
 
 use super::{
     LinkCode, OwnedRoom, Ownership, get, owners, recording_links,
@@ -25,7 +24,7 @@ pub(super) fn needs_row(key: &[u8]) -> bool {
         || owned_room_table::is_ownership_row(key)
         || streams::is_stream_row(key)
         || recording_links::is_link_row(key)
-        || state_chat::restore::is_account_row(key)
+        || chat_table::is_account_row(key)
 }
 
 pub(super) fn repeat(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> {
@@ -53,7 +52,7 @@ pub(super) fn repeat(tx: &mut Transaction<'_>, later: &dyn View) -> Vec<String> 
 
 /// Whether a user has an account that is not deleted.
 pub(super) fn has_account(rows: &dyn View, user: &UserId) -> bool {
-    ChatRows(rows).account(user).is_some_and(|account| account.state != AccountState::Deleted)
+    chat_table::account(rows, user).is_some_and(|account| account.state != AccountState::Deleted)
 }
 
 /// Gives a room its later code, or a new one if it was deleted. Returns whether that is a change.

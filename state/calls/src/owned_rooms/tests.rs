@@ -14,20 +14,22 @@ use proto::{
         command::{EgressAction, Quota, Start, StreamNaming},
     },
     id::NodeId,
-    im::{
-        self, AccountState, Actor, ChatAction, Credential,
-        account::ContactRules,
-        command::{AccountAction, RelationAction},
-        id::ClientKey,
-    },
+    im::{AccountState, Credential, account::ContactRules, id::ClientKey},
     level::Level,
     room::command::RoomAction,
     store::space,
 };
+use state_chat::{
+    domain::Chat,
+    model,
+    model::{
+        Actor, ChatAction,
+        command::{AccountAction, RelationAction},
+    },
+};
 use state_machine::{
-    State,
-    blobs::{self, BlobCommand, Blobs, Place},
-    chat::Chat,
+    State, blobs,
+    blobs::{BlobCommand, Blobs, Place},
     egress::Egresses,
     makers::User,
     table::VISITED_ROWS_MAX,
@@ -54,7 +56,7 @@ fn user(name: &str) -> UserId {
 fn change_account(replica: &mut Replica, name: &str, action: AccountAction) {
     let action = ChatAction::Account { user: user(name), action };
     replica
-        .apply::<Chat>(&im::ChatCommand { actor: Actor::Backend { user: None }, action })
+        .apply::<Chat>(&model::ChatCommand { actor: Actor::Backend { user: None }, action })
         .unwrap();
 }
 
@@ -314,7 +316,7 @@ fn a_room_goes_only_to_an_account_that_may_have_it_and_outlasts_its_former_owner
 
     let action = ChatAction::Relation { peer: user("ada"), action: RelationAction::Block };
     let actor = Actor::Backend { user: Some(user("bob")) };
-    replica.apply::<Chat>(&im::ChatCommand { actor, action }).unwrap();
+    replica.apply::<Chat>(&model::ChatCommand { actor, action }).unwrap();
     assert_eq!(transfer(&mut replica, Some("ada"), "bob"), Err(ErrorCode::Blocked));
     change_account(&mut replica, "ada", disable());
     assert_eq!(transfer(&mut replica, Some("ada"), "bob"), Err(ErrorCode::ChatNotPermitted));

@@ -3,12 +3,7 @@
 use alloc::{borrow::ToOwned, string::String};
 
 use proto::im::{
-    ChatReply, ClientKey, Reject, Role,
-    event::GroupPart,
-    group::Attribute,
-    limit::{
-        ATTRIBUTE_BYTES_MAX, ATTRIBUTES_BYTES_MAX, ATTRIBUTES_MAX, COUNTERS_MAX, KEY_BYTES_MAX,
-    },
+    ClientKey, Reject, Role,
     reject::{LimitKind, Part},
 };
 
@@ -17,6 +12,14 @@ use crate::{
     check,
     idempotency::{self, CompletedRequest},
     key::{self, Attributes, Counters},
+    model::{
+        ChatReply,
+        event::GroupPart,
+        group::Attribute,
+        limit::{
+            ATTRIBUTE_BYTES_MAX, ATTRIBUTES_BYTES_MAX, ATTRIBUTES_MAX, COUNTERS_MAX, KEY_BYTES_MAX,
+        },
+    },
     tx::Tx,
 };
 

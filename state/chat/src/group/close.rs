@@ -4,7 +4,7 @@
 
 use alloc::vec::Vec;
 
-use proto::im::{GroupId, UserId, group::JoinRule, limit::PAGE_MAX};
+use proto::im::{GroupId, UserId};
 
 use super::{GroupContext, member};
 use crate::{
@@ -12,6 +12,7 @@ use crate::{
     actor::VerifiedActor,
     community::{channels_of, community_of},
     key,
+    model::{group::JoinRule, limit::PAGE_MAX},
     tx::Tx,
 };
 

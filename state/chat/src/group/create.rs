@@ -1,19 +1,23 @@
 //! Group creation.
 
 use proto::{
-    im::{
-        ChatEvent, ChatReply, ConversationId, Group, GroupId, Member, Reject, Role, Sequence,
-        command::{ExtraRules, NewGroup},
-        group::{Announcement, GroupInfo},
-        limit::PAGE_MAX,
-        message::SystemMessage,
-        reject::Part,
-    },
+    im::{ConversationId, GroupId, Reject, Role, Sequence, reject::Part},
     time::LogTime,
 };
 
 use super::{GroupContext, extra_rules, info, join, policy};
-use crate::{actor::VerifiedActor, check, key, message, tx::Tx};
+use crate::{
+    actor::VerifiedActor,
+    check, key, message,
+    model::{
+        ChatEvent, ChatReply, Group, Member,
+        command::{ExtraRules, NewGroup},
+        group::{Announcement, GroupInfo},
+        limit::PAGE_MAX,
+        message::SystemMessage,
+    },
+    tx::Tx,
+};
 
 /// Makes a group of the acting user's. The same request again is answered as done.
 pub(crate) fn create(

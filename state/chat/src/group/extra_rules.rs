@@ -1,13 +1,15 @@
 //! The rules of a group that have rows of their own, since the group's row has a released shape.
 
 use proto::{
-    im::{ChatReply, GroupId, GroupKind, Reject, Role, command::ExtraRules, event::GroupPart},
+    im::{GroupId, Reject, Role},
     store::View,
 };
 
 use super::GroupContext;
 use crate::{
-    key, slow_mode,
+    key,
+    model::{ChatReply, GroupKind, command::ExtraRules, event::GroupPart},
+    slow_mode,
     tx::{self, Tx},
 };
 

@@ -8,7 +8,7 @@
 use alloc::vec::Vec;
 
 use proto::{
-    im::{ConversationId, GroupId, Head, Member, Sequence, UserId},
+    im::{ConversationId, GroupId, Sequence, UserId},
     level::Rule,
     time::LogTime,
 };
@@ -19,6 +19,7 @@ use crate::{
     conversation::counted_at,
     guard::last_stored_by,
     key::{self, table},
+    model::{Head, Member},
     tx::{self, Tx},
 };
 

@@ -4,12 +4,7 @@ use alloc::{collections::BTreeSet, string::String, vec::Vec};
 
 use proto::{
     im::{
-        ChatEvent, ChatReply, ConversationId, Group, GroupId, Member, Reject, Role, Sequence,
-        UserId,
-        command::{NewMember, OldChannel, OldGroup},
-        event::ImportResult,
-        group::Channel,
-        limit::{ADMINS_MAX, IMPORT_MAX, LABEL_BYTES_MAX},
+        ConversationId, GroupId, NewMember, Reject, Role, Sequence, UserId,
         reject::{LimitKind, Part},
     },
     level::Rule,
@@ -22,6 +17,13 @@ use crate::{
     check,
     community::{channels_of, community_of},
     key,
+    model::{
+        ChatEvent, ChatReply, Group, Member,
+        command::{OldChannel, OldGroup},
+        event::ImportResult,
+        group::Channel,
+        limit::{ADMINS_MAX, IMPORT_MAX, LABEL_BYTES_MAX},
+    },
     tx::Tx,
 };
 

@@ -2,14 +2,7 @@
 
 use proto::{
     im::{
-        ChatEvent, ChatReply, Reject, Role,
-        command::GroupChange,
-        event::GroupPart,
-        group::{Announcement, GroupInfo, GroupRules},
-        limit::{
-            ABOUT_BYTES_MAX, CUSTOM_FIELDS_MAX, NAME_BYTES_MAX, NOTICE_BYTES_MAX, URL_BYTES_MAX,
-        },
-        message::SystemMessage,
+        Reject, Role,
         reject::{LimitKind, Part},
     },
     time::LogTime,
@@ -20,6 +13,16 @@ use crate::{
     check,
     expiry::{self, ExpiryTask},
     key, message,
+    model::{
+        ChatEvent, ChatReply,
+        command::GroupChange,
+        event::GroupPart,
+        group::{Announcement, GroupInfo, GroupRules},
+        limit::{
+            ABOUT_BYTES_MAX, CUSTOM_FIELDS_MAX, NAME_BYTES_MAX, NOTICE_BYTES_MAX, URL_BYTES_MAX,
+        },
+        message::SystemMessage,
+    },
     tx::{self, Tx},
 };
 

@@ -4,16 +4,8 @@ use alloc::{collections::BTreeSet, string::String, vec, vec::Vec};
 
 use proto::{
     im::{
-        ChatEvent, ChatReply, Entity, GroupId, Member, Reject, Role, Sequence, UserConversation,
-        UserId,
+        GroupId, Reject, Role, Sequence, UserId,
         account::Allowed,
-        event::{GroupPart, RequestOutcome},
-        group::{InviteRule, JoinRequest, JoinRule},
-        limit::{
-            CONVERSATIONS_MAX, GROUPS_MAX, IMPORT_MAX, JOIN_REQUESTS_MAX, PAGE_MAX,
-            REQUEST_BYTES_MAX,
-        },
-        message::SystemMessage,
         reject::{LimitKind, Part},
     },
     level::Rule,
@@ -26,6 +18,16 @@ use crate::{
     check, community,
     expiry::{self, ExpiryTask},
     key, member_index, message,
+    model::{
+        ChatEvent, ChatReply, Entity, Member, UserConversation,
+        event::{GroupPart, RequestOutcome},
+        group::{InviteRule, JoinRequest, JoinRule},
+        limit::{
+            CONVERSATIONS_MAX, GROUPS_MAX, IMPORT_MAX, JOIN_REQUESTS_MAX, PAGE_MAX,
+            REQUEST_BYTES_MAX,
+        },
+        message::SystemMessage,
+    },
     mute::is_banned,
     relation,
     tx::{self, Tx},

@@ -9,11 +9,7 @@ use alloc::{
 
 use proto::{
     im::{
-        ChatEvent, ChatReply, Entity, GroupId, Member, Reject, Role, UserId,
-        event::GroupPart,
-        group::Ban,
-        limit::{ADMINS_MAX, LABEL_BYTES_MAX, MEMBER_FIELDS_MAX, PAGE_MAX},
-        message::SystemMessage,
+        GroupId, Reject, Role, UserId,
         reject::{LimitKind, Part},
     },
     level::Rule,
@@ -22,8 +18,19 @@ use proto::{
 
 use super::{GroupContext, Rank, channel, history_start, import, info};
 use crate::{
-    check, community::channels_of, conversation, key, member_index, message, mute::is_banned,
-    relation, thread_cursor, tx::Tx,
+    check,
+    community::channels_of,
+    conversation, key, member_index, message,
+    model::{
+        ChatEvent, ChatReply, Entity, Member,
+        event::GroupPart,
+        group::Ban,
+        limit::{ADMINS_MAX, LABEL_BYTES_MAX, MEMBER_FIELDS_MAX, PAGE_MAX},
+        message::SystemMessage,
+    },
+    mute::is_banned,
+    relation, thread_cursor,
+    tx::Tx,
 };
 
 /// How many of those who were removed are named in the conversation.

@@ -17,12 +17,7 @@ mod slow_mode_rule;
 use alloc::string::String;
 
 use proto::{
-    im::{
-        ChatEvent, ChatReply, ConversationId, Group, GroupId, GroupKind, Head, Member, Reject,
-        Role, UserId,
-        command::{ExtraRules, GroupAction, GroupRulesChange},
-        event::GroupPart,
-    },
+    im::{ConversationId, GroupId, Reject, Role, UserId},
     level::Rule,
 };
 
@@ -31,7 +26,16 @@ pub(crate) use self::{
     import::{import_channel, import_group, on_history_imported},
     join::drop_request,
 };
-use crate::{actor::VerifiedActor, key, tx::Tx};
+use crate::{
+    actor::VerifiedActor,
+    key,
+    model::{
+        ChatEvent, ChatReply, Group, GroupKind, Head, Member,
+        command::{ExtraRules, GroupAction, GroupRulesChange},
+        event::GroupPart,
+    },
+    tx::Tx,
+};
 
 /// A group that was not dismissed, and the caller acting on it.
 pub(crate) struct GroupContext<'a> {

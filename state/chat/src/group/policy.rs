@@ -1,15 +1,18 @@
 //! What a group allows: the policies of its kind, and what its owner has decided instead.
 
 use proto::{
-    im::{
-        Group, GroupId, GroupKind, Reject,
-        group::{GroupRules, JoinRule},
-        reject::LimitKind,
-    },
+    im::{GroupId, Reject, reject::LimitKind},
     store::View,
 };
 
-use crate::{key, tx};
+use crate::{
+    key,
+    model::{
+        Group, GroupKind,
+        group::{GroupRules, JoinRule},
+    },
+    tx,
+};
 
 /// What a kind of group allows, and what it begins with.
 #[derive(Clone, Copy, Debug)]

@@ -4,7 +4,7 @@ use alloc::{vec, vec::Vec};
 use core::cmp::Reverse;
 
 use proto::{
-    im::{ConversationId, Entity, GroupId, Member, Role, UserConversation, UserId},
+    im::{ConversationId, GroupId, Role, UserId},
     level::Rule,
     store::{Direction, ScanControl, View},
 };
@@ -19,6 +19,7 @@ use crate::{
     community::community_of,
     conversation,
     key::{self, Rest, table},
+    model::{Entity, Member, UserConversation},
     relation, scheduled, thread_cursor,
     tx::{self, Tx},
 };

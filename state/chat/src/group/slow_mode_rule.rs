@@ -2,10 +2,17 @@
 
 use core::time::Duration;
 
-use proto::im::{GroupId, Reject, Role, event::GroupPart, limit::SLOW_MODE_MAX, reject::Part};
+use proto::im::{GroupId, Reject, Role, reject::Part};
 
 use super::GroupContext;
-use crate::{actor::VerifiedActor, check, community::channels_of, key, tx::Tx};
+use crate::{
+    actor::VerifiedActor,
+    check,
+    community::channels_of,
+    key,
+    model::{event::GroupPart, limit::SLOW_MODE_MAX},
+    tx::Tx,
+};
 
 /// Gives a group its own interval, of which zero is off, or with `None` removes that.
 pub(super) fn set_slow_mode(

@@ -4,10 +4,7 @@ use alloc::{collections::BTreeMap, vec::Vec};
 
 use proto::{
     im::{
-        Account, AccountState, Block, ConversationId, Device, DeviceId, Follow, Friend,
-        FriendRequest, UserConversation, UserId,
-        account::AccountCounts,
-        conversation::{ChangeHead, Entity},
+        Account, AccountState, ConversationId, Device, DeviceId, UserId, account::AccountCounts,
         id::UserSeq,
     },
     store::View,
@@ -17,6 +14,10 @@ use super::{Rule, Violation, all, hold};
 use crate::{
     expiry::ExpiryTask,
     key::{self, Rest, table},
+    model::{
+        Block, Follow, Friend, FriendRequest, UserConversation,
+        conversation::{ChangeHead, Entity},
+    },
     tx,
 };
 

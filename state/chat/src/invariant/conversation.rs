@@ -7,10 +7,7 @@ use alloc::{
 };
 
 use proto::{
-    im::{
-        ClientKey, ConversationId, Head, Member, Message, Sequence, UserId, group::Pin,
-        message::Edit,
-    },
+    im::{ClientKey, ConversationId, Sequence, UserId},
     store::View,
     time::LogTime,
 };
@@ -19,6 +16,7 @@ use super::{Rule, Violation, all, hold};
 use crate::{
     idempotency::CompletedRequest,
     key::{self, Rest, table},
+    model::{Head, Member, Message, group::Pin, message::Edit},
     own_unread::OwnUnread,
 };
 

@@ -6,11 +6,7 @@
 use alloc::collections::BTreeMap;
 
 use proto::{
-    im::{
-        Account, AccountState, ConversationId, Group, GroupId, GroupKind, Head, Member, Role,
-        UserConversation, UserId,
-        group::{Ban, JoinRequest},
-    },
+    im::{Account, AccountState, ConversationId, GroupId, Role, UserId},
     store::View,
     time::LogTime,
 };
@@ -21,6 +17,10 @@ use crate::{
     expiry::ExpiryTask,
     group::policy,
     key::{self, Key, table},
+    model::{
+        Group, GroupKind, Head, Member, UserConversation,
+        group::{Ban, JoinRequest},
+    },
     tx,
 };
 

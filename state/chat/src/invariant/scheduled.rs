@@ -3,7 +3,7 @@
 use alloc::collections::BTreeMap;
 
 use proto::{
-    im::{ClientKey, ConversationId, Sequence, UserId, command::ScheduledMessage},
+    im::{ClientKey, ConversationId, Sequence, UserId},
     store::View,
 };
 
@@ -11,6 +11,7 @@ use super::{Rule, Violation, all, hold, tasks};
 use crate::{
     expiry::ExpiryTask,
     key::{self, Key, table},
+    model::command::ScheduledMessage,
     scheduled,
     sender_index::SenderList,
     tx,

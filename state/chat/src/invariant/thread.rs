@@ -3,7 +3,7 @@
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use proto::{
-    im::{Body, ConversationId, Head, Message, Sequence, UserId, limit::THREAD_CURSORS_MAX},
+    im::{ConversationId, Sequence, UserId},
     store::View,
 };
 
@@ -11,6 +11,7 @@ use super::{Rule, Violation, all, hold, tasks};
 use crate::{
     expiry::ExpiryTask,
     key::{self, Key, Rest, table},
+    model::{Body, Head, Message, limit::THREAD_CURSORS_MAX},
     thread::{self, Thread},
     thread_cursor::ThreadCursor,
     tx,

@@ -12,7 +12,7 @@ pub(crate) mod words;
 use alloc::vec::Vec;
 
 use proto::{
-    im::{ChatEvent, ConversationId, GroupId, UserId},
+    im::{ConversationId, GroupId, UserId},
     level::Rule,
 };
 
@@ -21,6 +21,7 @@ use crate::{
     community::community_of,
     expiry::{self, ExpiryTask},
     key::{self, table},
+    model::ChatEvent,
     scan::Scan,
     tx::Tx,
 };

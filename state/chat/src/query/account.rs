@@ -3,17 +3,18 @@
 use alloc::vec::Vec;
 
 use proto::im::{
-    Account, AccountState, Answer, Profile, QueryKind, Reject, UserId,
-    account::DeviceInfo,
-    limit::PAGE_MAX,
-    query::{Access, ProfileView},
-    reject::Part,
+    Account, AccountState, Profile, Reject, UserId, account::DeviceInfo, reject::Part,
 };
 
 use super::Reader;
 use crate::{
     actor, check,
     key::{self, Key, table},
+    model::{
+        Answer, QueryKind,
+        limit::PAGE_MAX,
+        query::{Access, ProfileView},
+    },
     profile::{self, Relationship},
     session,
 };

@@ -5,12 +5,7 @@ use alloc::{string::String, vec::Vec};
 use proto::{
     application::{claimant, without_prefix},
     id::ApplicationName,
-    im::{
-        Answer, GroupId, Reject, UserId,
-        limit::{NAME_BYTES_MAX, PAGE_MAX},
-        query::{CommunitySearch, Matches},
-        reject::Part,
-    },
+    im::{GroupId, Reject, UserId, reject::Part},
     store::{View, after_prefix},
     time::LogTime,
 };
@@ -19,6 +14,11 @@ use super::{Reader, group};
 use crate::{
     check,
     key::{self, Key, table},
+    model::{
+        Answer,
+        limit::{NAME_BYTES_MAX, PAGE_MAX},
+        query::{CommunitySearch, Matches},
+    },
     people::{name_has_words, plain, words_of},
     scan::Scan,
 };

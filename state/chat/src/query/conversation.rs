@@ -4,12 +4,7 @@ use alloc::{boxed::Box, collections::BTreeSet, string::String, vec::Vec};
 use core::ops::Range;
 
 use proto::{
-    im::{
-        Answer, Body, ConversationId, Head, Member, Message, QueryKind, Reject, Sequence,
-        UserConversation, UserId,
-        limit::{CONVERSATIONS_MAX, PAGE_MAX},
-        query::{ConversationView, CursorView, ListCursor, Page, PageOf, UnreadTotal},
-    },
+    im::{ConversationId, Reject, Sequence, UserId},
     time::LogTime,
 };
 
@@ -18,6 +13,11 @@ use crate::{
     community,
     conversation::first_visible,
     key::{self, Key, table},
+    model::{
+        Answer, Body, Head, Member, Message, QueryKind, UserConversation,
+        limit::{CONVERSATIONS_MAX, PAGE_MAX},
+        query::{ConversationView, CursorView, ListCursor, Page, PageOf, UnreadTotal},
+    },
     own_unread::OwnUnread,
     scan::Scan,
     tx,

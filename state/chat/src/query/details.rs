@@ -2,11 +2,11 @@
 //! reactions and replies of users whom the viewer has blocked are taken off.
 
 use proto::{
-    im::{ConversationId, Message, UserId},
+    im::{ConversationId, UserId},
     store::View,
 };
 
-use crate::{blocking::ContributionFilter, key, tx};
+use crate::{blocking::ContributionFilter, key, model::Message, tx};
 
 /// Fills in the fields of a message that its row does not hold.
 pub(crate) fn add(

@@ -2,17 +2,18 @@
 
 use alloc::{boxed::Box, vec::Vec};
 
-use proto::im::{
-    Answer, ConversationId, Group, GroupId, GroupKind, Head, Member, QueryKind, Reject, Role,
-    group::{Ban, GroupInfo, JoinRequest},
-    query::{GroupView, Page},
-};
+use proto::im::{ConversationId, GroupId, Reject, Role};
 
 use super::{Reader, members};
 use crate::{
     community,
     group::extra_rules,
     key::{self, Key, Rest, table},
+    model::{
+        Answer, Group, GroupKind, Head, Member, QueryKind,
+        group::{Ban, GroupInfo, JoinRequest},
+        query::{GroupView, Page},
+    },
 };
 
 pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {

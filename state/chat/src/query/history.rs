@@ -4,12 +4,7 @@
 use alloc::{boxed::Box, collections::BTreeSet, vec::Vec};
 
 use proto::{
-    im::{
-        Answer, ConversationId, Head, Member, Message, QueryKind, Reject, Sequence,
-        UserConversation, UserId,
-        limit::{EDITS_MAX, PAGE_MAX, PINS_MAX, RECEIPT_MEMBERS_MAX},
-        query::{CursorView, HistoryPage, Page, PageOf, Receipts, RevisionPage},
-    },
+    im::{ConversationId, Reject, Sequence, UserId},
     store::{Direction, ScanControl},
 };
 
@@ -18,6 +13,11 @@ use crate::{
     blocking::ContributionFilter,
     conversation::first_visible,
     key::{self, Key, Rest, table},
+    model::{
+        Answer, Head, Member, Message, QueryKind, UserConversation,
+        limit::{EDITS_MAX, PAGE_MAX, PINS_MAX, RECEIPT_MEMBERS_MAX},
+        query::{CursorView, HistoryPage, Page, PageOf, Receipts, RevisionPage},
+    },
     scan::Scan,
     thread_cursor, tx,
 };

@@ -6,12 +6,7 @@ use core::cmp::Reverse;
 
 use proto::{
     application::{claimant, without_prefix},
-    im::{
-        AccountState, ConversationId, GroupId, Member, Reject, UserId,
-        limit::{NAME_BYTES_MAX, PAGE_MAX},
-        query::{Matches, MemberCursor, PageOf},
-        reject::Part,
-    },
+    im::{AccountState, ConversationId, GroupId, Reject, UserId, reject::Part},
     store::after_prefix,
 };
 
@@ -21,6 +16,11 @@ use crate::{
     community::community_of,
     key::{self, Key, table},
     member_index::{UNINDEXED_MAX, words},
+    model::{
+        Member,
+        limit::{NAME_BYTES_MAX, PAGE_MAX},
+        query::{Matches, MemberCursor, PageOf},
+    },
     scan::Scan,
 };
 

@@ -13,11 +13,7 @@ mod sync;
 mod thread;
 
 use proto::{
-    im::{
-        Answer, ConversationId, Member, Query, QueryKind, Reject, UserId,
-        limit::PAGE_MAX,
-        query::{Page, PageOf},
-    },
+    im::{ConversationId, Reject, UserId},
     store::View,
     time::LogTime,
 };
@@ -26,6 +22,11 @@ use serde::de::DeserializeOwned;
 use crate::{
     ChatRows, Signal, expiry,
     key::{self, Rest},
+    model::{
+        Answer, Member, Query, QueryKind,
+        limit::PAGE_MAX,
+        query::{Page, PageOf},
+    },
     scan::Scan,
     scheduled, tx,
 };

@@ -1,15 +1,16 @@
 //! Relation queries: friends, requests, blocks and follows. Expired requests are omitted.
 
-use proto::im::{
-    Answer, Friend, FriendRequest, QueryKind, Reject, UserId,
-    query::{Page, PageOf},
-    relation::{FriendGroups, Relation},
-};
+use proto::im::{Reject, UserId};
 
 use super::Reader;
 use crate::{
     key::{self, table},
     message,
+    model::{
+        Answer, Friend, FriendRequest, QueryKind,
+        query::{Page, PageOf},
+        relation::{FriendGroups, Relation},
+    },
 };
 
 pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {

@@ -7,12 +7,7 @@ use alloc::{
 };
 
 use proto::{
-    im::{
-        Answer, ConversationId, Entity, Reject, UserConversation, UserId, UserSeq,
-        conversation::ChangeHead,
-        limit::{CONVERSATIONS_MAX, FRIENDS_MAX, PAGE_MAX},
-        query::{HeadCursor, SyncAnswer, SyncFrom, Value},
-    },
+    im::{ConversationId, Reject, UserId, UserSeq},
     store::RESTORED_AT_KEY,
     time::LogTime,
 };
@@ -20,6 +15,12 @@ use proto::{
 use super::{Reader, account, conversation, relation, thread::VisibleThreads};
 use crate::{
     key::{self, table},
+    model::{
+        Answer, Entity, UserConversation,
+        conversation::ChangeHead,
+        limit::{CONVERSATIONS_MAX, FRIENDS_MAX, PAGE_MAX},
+        query::{HeadCursor, SyncAnswer, SyncFrom, Value},
+    },
     scan::Scan,
     tx,
 };

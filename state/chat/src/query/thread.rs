@@ -4,12 +4,7 @@ use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
 use core::cell::RefCell;
 
 use proto::{
-    im::{
-        Answer, Body, ConversationId, QueryKind, Reject, Sequence, UserId,
-        limit::{PAGE_MAX, THREAD_CURSORS_MAX},
-        query::{Page, PageOf},
-        thread::{ThreadListCursor, ThreadSummary, ThreadView},
-    },
+    im::{ConversationId, Reject, Sequence, UserId},
     store::Direction,
 };
 
@@ -22,6 +17,12 @@ use crate::{
     blocking::ContributionFilter,
     conversation::first_visible,
     key::{self, Rest, table},
+    model::{
+        Answer, Body, QueryKind,
+        limit::{PAGE_MAX, THREAD_CURSORS_MAX},
+        query::{Page, PageOf},
+        thread::{ThreadListCursor, ThreadSummary, ThreadView},
+    },
     own_unread::OwnUnread,
     scan::Scan,
     thread::{self, Thread},

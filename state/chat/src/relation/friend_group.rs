@@ -2,16 +2,23 @@
 
 use proto::{
     im::{
-        ChatReply, Entity, Reject, UserId,
-        command::FriendGroupAction,
-        limit::{FRIEND_GROUPS_MAX, LABEL_BYTES_MAX},
+        Reject, UserId,
         reject::{LimitKind, Part},
-        relation::FriendGroups,
     },
     level::{Level, Rule},
 };
 
-use crate::{actor::VerifiedActor, check, key, tx::Tx};
+use crate::{
+    actor::VerifiedActor,
+    check, key,
+    model::{
+        ChatReply, Entity,
+        command::FriendGroupAction,
+        limit::{FRIEND_GROUPS_MAX, LABEL_BYTES_MAX},
+        relation::FriendGroups,
+    },
+    tx::Tx,
+};
 
 /// Applies an action to friend groups.
 pub(crate) fn act(

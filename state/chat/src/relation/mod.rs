@@ -6,16 +6,9 @@ use alloc::{collections::BTreeSet, string::String};
 
 use proto::{
     im::{
-        Block, ChatReply, Entity, Follow, Friend, FriendRequest, Reject, UserId,
+        Reject, UserId,
         account::FriendRule,
-        command::RelationAction,
-        event::RequestOutcome,
-        limit::{
-            BLOCKS_MAX, FOLLOWING_MAX, FRIENDS_MAX, LABEL_BYTES_MAX, REQUEST_BYTES_MAX,
-            REQUESTS_MAX,
-        },
         reject::{LimitKind, Part},
-        relation::FriendGroups,
     },
     time::LogTime,
 };
@@ -25,6 +18,16 @@ use crate::{
     blocking, check,
     expiry::{self, ExpiryTask},
     key,
+    model::{
+        Block, ChatReply, Entity, Follow, Friend, FriendRequest,
+        command::RelationAction,
+        event::RequestOutcome,
+        limit::{
+            BLOCKS_MAX, FOLLOWING_MAX, FRIENDS_MAX, LABEL_BYTES_MAX, REQUEST_BYTES_MAX,
+            REQUESTS_MAX,
+        },
+        relation::FriendGroups,
+    },
     tx::{self, Tx},
 };
 

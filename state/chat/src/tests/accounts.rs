@@ -5,20 +5,22 @@ use core::time::Duration;
 
 use proto::{
     im::{
-        Actor, Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, Credential, DeviceId, Entity,
-        Platform, Profile, QueryKind, Reject, SessionId, Settings,
+        Credential, DeviceId, Platform, Profile, Reject, SessionId, Settings,
         account::{
             AccountState, ContactRules, CustomField, DevicePolicy, NewAccount, RefreshHash,
             Visibility,
         },
-        command::{AccountAction, Keep, Login, ProfileChange},
-        event::{ImportResult, SessionEnd},
-        limit::{IMPORT_MAX, SESSIONS_MAX},
     },
     time::LogTime,
 };
 
 use super::make::{BACKEND, World, by, create, key, user};
+use crate::model::{
+    Actor, Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, Entity, QueryKind,
+    command::{AccountAction, Keep, Login, ProfileChange},
+    event::{ImportResult, SessionEnd},
+    limit::{IMPORT_MAX, SESSIONS_MAX},
+};
 
 fn device(id: &str) -> DeviceId {
     id.parse().unwrap()
@@ -172,7 +174,7 @@ fn a_refresh_token_is_good_once_and_a_copied_one_ends_the_log_in() {
     world.later(60_000);
     assert_eq!(world.account("ada", refresh(3, 5)), done);
     assert_eq!(world.account("ada", refresh(1, 6)), Ok(ChatReply::Reused));
-    assert_eq!(sessions(&world), []);
+    assert!(sessions(&world).is_empty());
     assert_eq!(world.account("ada", refresh(5, 7)), Err(Reject::SessionEnded));
     let last = world.events.iter().rev().find_map(|event| match event {
         ChatEvent::SessionEnded { reason, .. } => Some(*reason),
@@ -191,8 +193,9 @@ fn a_token_of_an_ended_log_in_or_an_earlier_epoch_can_do_nothing() {
         session: Some(SessionId(session)),
         epoch: Some(epoch),
     };
-    let act =
-        ChatAction::FriendGroup(proto::im::command::FriendGroupAction::Create { name: "x".into() });
+    let act = ChatAction::FriendGroup(crate::model::command::FriendGroupAction::Create {
+        name: "x".into(),
+    });
     let good = |world: &World, session, epoch| {
         let (session, epoch) = (Some(SessionId(session)), Some(epoch));
         match world
@@ -215,7 +218,7 @@ fn a_token_of_an_ended_log_in_or_an_earlier_epoch_can_do_nothing() {
     world.account("ada", AccountAction::SetState { state }).unwrap();
     let disabled = Err(Reject::AccountDisabled { user: user("ada") });
     assert_eq!(world.act(token(2, 2), act), disabled);
-    assert_eq!(sessions(&world), []);
+    assert!(sessions(&world).is_empty());
 }
 
 #[test]
@@ -250,10 +253,10 @@ fn a_profile_shows_each_what_it_may_see() {
 fn a_deleted_account_leaves_nothing_behind_with_others() {
     let mut world = World::of(["ada", "bob"]);
     world.befriend("ada", "bob");
-    world.relate("bob", "ada", proto::im::command::RelationAction::Follow).unwrap();
+    world.relate("bob", "ada", crate::model::command::RelationAction::Follow).unwrap();
     world.account("ada", AccountAction::Delete).unwrap();
     world.keep_house();
-    let page = proto::im::query::PageOf { after: None, limit: 10 };
+    let page = crate::model::query::PageOf { after: None, limit: 10 };
     let Ok(Answer::Friends(friends)) =
         world.ask(Some("bob"), QueryKind::Friends(user("bob"), page))
     else {

@@ -2,16 +2,18 @@
 
 use alloc::{boxed::Box, format, string::String, vec::Vec};
 
-use proto::im::{
-    Body, ChatReply, Content, MessageOptions, Reject,
-    command::MessageAction,
-    limit::{ATTACHMENTS_MAX, CONTENT_BYTES_MAX},
-    message::{Attachment, File},
-    reject::LimitKind,
-};
+use proto::im::{Reject, reject::LimitKind};
 
 use super::make::{World, between, text};
-use crate::plain_text;
+use crate::{
+    model::{
+        Body, ChatReply, Content, MessageOptions,
+        command::MessageAction,
+        limit::{ATTACHMENTS_MAX, CONTENT_BYTES_MAX},
+        message::{Attachment, File},
+    },
+    plain_text,
+};
 
 fn with_files(words: &str, names: &[&str]) -> Content {
     let attachment = |name: &&str| {

@@ -5,13 +5,7 @@ use core::time::Duration;
 
 use proto::{
     im::{
-        Actor, Answer, ChatAction, ChatCommand, ChatReply, GroupKind, MessageOptions, QueryKind,
-        Reject, Role, Sequence, UserId,
-        command::{AccountAction, GroupAction, GroupRulesChange, NewChannel, NewMember, Send},
-        event::ImportResult,
-        group::GroupInfo,
-        limit::{CHANNELS_MAX, GROUPS_MAX},
-        query::GroupView,
+        NewMember, Reject, Role, Sequence, UserId,
         reject::{LimitKind, Part},
     },
     level::Level,
@@ -20,7 +14,17 @@ use proto::{
 };
 
 use super::make::{BACKEND, World, create, group, key, new_group, of_group, text, user, users};
-use crate::{ChatRows, check_invariants};
+use crate::{
+    ChatRows, check_invariants,
+    model::{
+        Actor, Answer, ChatAction, ChatCommand, ChatReply, GroupKind, MessageOptions, QueryKind,
+        command::{AccountAction, GroupAction, GroupRulesChange, NewChannel, Send},
+        event::ImportResult,
+        group::GroupInfo,
+        limit::{CHANNELS_MAX, GROUPS_MAX},
+        query::GroupView,
+    },
+};
 
 const FOR_EVER: LogTime = LogTime(u64::MAX);
 

@@ -3,22 +3,23 @@
 use alloc::{boxed::Box, string::String, vec, vec::Vec};
 
 use proto::{
-    im::{
-        Answer, ChatAction, ChatReply, GroupId, GroupKind, QueryKind, Reject, Role, UserSeq,
-        command::{
-            ConversationAction, ExtraRules, GroupAction, GroupChange, NewChannel, OldChannel,
-            SettingsChange,
-        },
-        event::ImportResult,
-        group::GroupInfo,
-        query::{CommunitySearch, HeadCursor, PageOf, Search, SyncFrom},
-    },
+    im::{GroupId, Reject, Role, UserSeq},
     time::LogTime,
 };
 
 use super::{
     channels::{members, town},
     make::{BACKEND, START, World, group, key, new_group, of_group, user, users},
+};
+use crate::model::{
+    Answer, ChatAction, ChatReply, GroupKind, QueryKind,
+    command::{
+        ConversationAction, ExtraRules, GroupAction, GroupChange, NewChannel, OldChannel,
+        SettingsChange,
+    },
+    event::ImportResult,
+    group::GroupInfo,
+    query::{CommunitySearch, HeadCursor, PageOf, Search, SyncFrom},
 };
 
 fn rename(name: &str) -> GroupAction {

@@ -3,17 +3,18 @@
 use alloc::{boxed::Box, vec::Vec};
 
 use proto::{
-    im::{
-        Answer, GroupKind, MessageOptions, QueryKind, Reject, Sequence,
-        command::{ConversationAction, GroupAction, MessageAction, SettingsChange},
-        message::RemovalReason,
-        query::{ListCursor, PageOf, UnreadTotal},
-    },
+    im::{Reject, Sequence},
     store::Direction,
     time::LogTime,
 };
 
 use super::make::{World, between, new_group, of_group, text, user, users};
+use crate::model::{
+    Answer, GroupKind, MessageOptions, QueryKind,
+    command::{ConversationAction, GroupAction, MessageAction, SettingsChange},
+    message::RemovalReason,
+    query::{ListCursor, PageOf, UnreadTotal},
+};
 
 fn pin(world: &mut World, id: &str, peer: &str) {
     let change = SettingsChange { pinned: Some(true), ..SettingsChange::default() };

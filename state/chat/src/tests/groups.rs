@@ -4,13 +4,8 @@ use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
 
 use proto::{
     im::{
-        AccountState, Actor, Answer, ChatAction, ChatEvent, ChatReply, GroupKind, QueryKind,
-        Reject, Role, UserId,
+        AccountState, Reject, Role, UserId,
         account::{Allowed, ContactRules},
-        command::{AccountAction, GroupAction, GroupChange, RelationAction},
-        event::RequestOutcome,
-        group::{GroupRules, InviteRule, JoinRule},
-        query::PageOf,
     },
     level::Level,
     store::Batch,
@@ -18,7 +13,16 @@ use proto::{
 };
 
 use super::make::{START, World, create, group, key, new_group, of_group, user, users};
-use crate::{ChatRows, apply_at_level};
+use crate::{
+    ChatRows, apply_at_level,
+    model::{
+        Actor, Answer, ChatAction, ChatEvent, ChatReply, GroupKind, QueryKind,
+        command::{AccountAction, GroupAction, GroupChange, RelationAction},
+        event::RequestOutcome,
+        group::{GroupRules, InviteRule, JoinRule},
+        query::PageOf,
+    },
+};
 
 const KINDS: [GroupKind; 4] =
     [GroupKind::Private, GroupKind::Public, GroupKind::Meeting, GroupKind::Community];

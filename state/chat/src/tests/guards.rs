@@ -4,9 +4,18 @@ use alloc::{boxed::Box, vec::Vec};
 use core::cell::Cell;
 
 use proto::{
-    im::{
-        Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, ClientKey, ConversationId,
-        GroupKind, MessageOptions, QueryKind, Reject, Sequence,
+    im::{ClientKey, ConversationId, Reject, Sequence},
+    level::Rule,
+    store::{Batch, Direction, Memory, ScanControl, View},
+    time::LogTime,
+};
+
+use super::make::{World, between, by, group, new_group, of_group, text, user, users};
+use crate::{
+    key::table,
+    model::{
+        Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, GroupKind, MessageOptions,
+        QueryKind,
         command::{
             AccountAction, ConversationAction, GroupAction, Guard, MessageAction, RequestKey, Seen,
             Send,
@@ -14,13 +23,7 @@ use proto::{
         limit::{KEYS_KEPT, REQUEST_KEYS_MAX},
         message::RemovalReason,
     },
-    level::Rule,
-    store::{Batch, Direction, Memory, ScanControl, View},
-    time::LogTime,
 };
-
-use super::make::{World, between, by, group, new_group, of_group, text, user, users};
-use crate::key::table;
 
 fn talk() -> ConversationId {
     between("ada", "bob")

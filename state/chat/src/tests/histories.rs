@@ -3,9 +3,19 @@
 use alloc::{boxed::Box, string::String, vec, vec::Vec};
 
 use proto::{
-    im::{
-        Answer, Body, ChatAction, ChatEvent, ChatReply, ClientKey, Content, ConversationId,
-        GroupKind, MessageOptions, QueryKind, Reject, Sequence, Settings,
+    im::{ClientKey, ConversationId, Reject, Sequence, Settings},
+    store::Batch,
+    time::LogTime,
+};
+
+use super::make::{
+    BACKEND, START, World, between, create, group, key, of_group, text, user, users,
+};
+use crate::{
+    message_import::SAME_TIME_MAX,
+    model::{
+        Answer, Body, ChatAction, ChatEvent, ChatReply, Content, GroupKind, MessageOptions,
+        QueryKind,
         command::{
             AccountAction, GroupAction, HistoryRow, ImportedMessage, MessageAction, MessageExtras,
             NewGroup, OldGroup,
@@ -15,14 +25,7 @@ use proto::{
         limit::{IMPORT_MAX, KEYS_KEPT},
         message::{Edit, RemovalReason},
     },
-    store::Batch,
-    time::LogTime,
 };
-
-use super::make::{
-    BACKEND, START, World, between, create, group, key, of_group, text, user, users,
-};
-use crate::message_import::SAME_TIME_MAX;
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -92,7 +95,7 @@ fn import(world: &mut World, conversation: &ConversationId, rows: &[HistoryRow])
 }
 
 fn texts(world: &World, viewer: &str, conversation: &ConversationId) -> Vec<String> {
-    let words = |message: proto::im::Message| match message.body {
+    let words = |message: crate::model::Message| match message.body {
         Body::Content(Content::Text { text }) => Some(text),
         _ => None,
     };

@@ -4,18 +4,18 @@ use alloc::boxed::Box;
 use core::time::Duration;
 
 use proto::{
-    im::{
-        Answer, Body, ChatAction, ChatEvent, ChatReply, GroupKind, MessageOptions, QueryKind,
-        Reject, Sequence, Settings,
-        command::{AccountAction, GroupAction, MessageAction},
-        group::GroupRules,
-        limit::EXPIRE_ROWS_MAX,
-        message::RemovalReason,
-    },
+    im::{Reject, Sequence, Settings},
     time::LogTime,
 };
 
 use super::make::{BACKEND, World, between, by, new_group, of_group, text, users};
+use crate::model::{
+    Answer, Body, ChatAction, ChatEvent, ChatReply, GroupKind, MessageOptions, QueryKind,
+    command::{AccountAction, GroupAction, MessageAction},
+    group::GroupRules,
+    limit::EXPIRE_ROWS_MAX,
+    message::RemovalReason,
+};
 
 const DAY: u64 = 24 * 3_600_000;
 
@@ -66,7 +66,7 @@ fn a_group_that_keeps_messages_for_a_day_forgets_older_ones_and_nothing_else() {
     assert_eq!(world.say("ada", &talk, "four"), Ok(Sequence(4)), "places go on");
     world.later(3 * DAY);
     world.keep_house();
-    assert_eq!(seqs(&world), []);
+    assert!(seqs(&world).is_empty());
     assert_eq!(world.say("ada", &talk, "five"), Ok(Sequence(5)));
     let trimmed =
         |event: &ChatEvent| matches!(event, ChatEvent::Trimmed { first: Sequence(3), .. });

@@ -4,24 +4,28 @@ use alloc::{boxed::Box, collections::BTreeSet, string::String, vec, vec::Vec};
 
 use proto::{
     im::{
-        Answer, ChatAction, ChatEvent, ChatReply, Content, ConversationId, Credential, GroupKind,
-        MessageOptions, QueryKind, Reject, Role,
+        ConversationId, Credential, NewMember, Reject, Role,
         account::{ContactRules, NewAccount, Profile},
-        command::{
-            AccountAction, GroupAction, GroupChange, ImportedMessage, NewFriendship, NewGroup,
-            NewMember, OldGroup,
-        },
-        event::ImportResult::{self, Created, Exists, Refused},
-        group::GroupInfo,
         id::{ClientKey, Sequence},
-        limit::IMPORT_MAX,
-        message::Mentions,
-        query::{PageOf, Search, SearchCursor},
     },
     time::LogTime,
 };
 
 use super::make::{BACKEND, START, World, between, by, group, key, of_group, text, user, users};
+use crate::model::{
+    Answer, ChatAction, ChatEvent, ChatReply, Content, GroupKind, MessageOptions, QueryKind,
+    command::{
+        AccountAction, GroupAction, GroupChange, ImportedMessage, NewFriendship, NewGroup, OldGroup,
+    },
+    event::{
+        ImportResult,
+        ImportResult::{Created, Exists, Refused},
+    },
+    group::GroupInfo,
+    limit::IMPORT_MAX,
+    message::Mentions,
+    query::{PageOf, Search, SearchCursor},
+};
 
 /// A year before the world began.
 const LONG_AGO: LogTime = LogTime(START.0 - 31_536_000_000);
@@ -368,7 +372,8 @@ fn users_find_words_in_what_they_may_see_and_nothing_else() {
     assert_eq!(reported(search(&world, "ada", " Red  HOUSE ", Some(&talk))), [1]);
     assert_eq!(search(&world, "bob", "red", None).len(), 5);
     assert_eq!(search(&world, "cyd", "red", None).len(), 1);
-    let hide = proto::im::command::ConversationAction::HideMessages { seqs: [Sequence(4)].into() };
+    let hide =
+        crate::model::command::ConversationAction::HideMessages { seqs: [Sequence(4)].into() };
     world.on_conversation("ada", &talk, hide).unwrap();
     assert_eq!(reported(search(&world, "ada", "red", None)), [5, 2, 1]);
     assert_eq!(reported(search(&world, "bob", "red", Some(&talk))), [5, 4, 2, 1]);
@@ -430,7 +435,7 @@ fn words_are_compared_as_users_see_them() {
 fn a_search_looks_at_a_bounded_number_and_goes_on() {
     let mut world = World::of(["ada", "bob"]);
     let talk = between("ada", "bob");
-    let limit = proto::im::limit::SEARCH_ROWS_MAX;
+    let limit = crate::model::limit::SEARCH_ROWS_MAX;
     let mut number = 0_u64;
     while number <= limit as u64 {
         let rows = (0..IMPORT_MAX as u64).map(|n| ImportedMessage {
@@ -439,7 +444,7 @@ fn a_search_looks_at_a_bounded_number_and_goes_on() {
         });
         // Not by `run`, whose look at all rows after each command is not what this is about.
         let action = messages(&talk, rows.collect());
-        let command = proto::im::ChatCommand { actor: BACKEND, action };
+        let command = crate::model::ChatCommand { actor: BACKEND, action };
         let mut batch = proto::store::Batch::new();
         crate::apply(&world.rows, world.at, &command, &mut batch).unwrap();
         world.rows.write(batch);

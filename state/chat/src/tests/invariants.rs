@@ -4,10 +4,8 @@ use alloc::{boxed::Box, vec::Vec};
 
 use proto::{
     im::{
-        Friend, GroupKind, Head, Member, Message, Sequence, UserSeq,
+        Sequence, UserSeq,
         account::{Account, AccountCounts},
-        command::MessageAction,
-        conversation::Entity,
         id::SessionId,
     },
     store::Batch,
@@ -17,6 +15,9 @@ use super::make::{World, between, new_group, of_group, user, users};
 use crate::{
     Rule, check_invariants,
     key::{self, Row},
+    model::{
+        Friend, GroupKind, Head, Member, Message, command::MessageAction, conversation::Entity,
+    },
     tx,
 };
 

@@ -5,12 +5,8 @@ use core::cell::Cell;
 
 use proto::{
     im::{
-        Answer, ChatAction, ChatCommand, ChatReply, Credential, GroupKind, Profile, Query,
-        QueryKind, Reject,
+        Credential, Profile, Reject,
         account::{ContactRules, NewAccount},
-        command::{AccountAction, GroupAction, ProfileChange, RelationAction},
-        limit::{COMMUNITY_MEMBERS_MAX, IMPORT_MAX},
-        query::PageOf,
     },
     level::Level,
     store::{Batch, Direction, Memory, ScanControl, View},
@@ -20,7 +16,16 @@ use super::{
     channels::{by_backend, new_channel, old_member, run},
     make::{BACKEND, World, by, group, new_group, of_group, user, users},
 };
-use crate::{check_invariants, member_index::UNINDEXED_MAX};
+use crate::{
+    check_invariants,
+    member_index::UNINDEXED_MAX,
+    model::{
+        Answer, ChatAction, ChatCommand, ChatReply, GroupKind, Query, QueryKind,
+        command::{AccountAction, GroupAction, ProfileChange, RelationAction},
+        limit::{COMMUNITY_MEMBERS_MAX, IMPORT_MAX},
+        query::PageOf,
+    },
+};
 
 /// Enough members for an index.
 const LARGE: usize = UNINDEXED_MAX as usize + 50;

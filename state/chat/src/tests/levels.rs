@@ -4,17 +4,20 @@ use alloc::vec;
 
 use proto::{
     im::{
-        ChatAction, ChatReply, Credential, GroupKind, MessageOptions, Reject,
+        Credential, Reject,
         account::{ContactRules, NewAccount, Profile},
-        command::{AccountAction, GroupAction, ImportedMessage, MessageAction, OldGroup},
-        event::ImportResult,
-        message::RemovalReason,
     },
     level::Level,
     time::LogTime,
 };
 
 use super::make::{BACKEND, START, World, group, key, new_group, of_group, text, user, users};
+use crate::model::{
+    ChatAction, ChatReply, GroupKind, MessageOptions,
+    command::{AccountAction, GroupAction, ImportedMessage, MessageAction, OldGroup},
+    event::ImportResult,
+    message::RemovalReason,
+};
 
 /// Ada's group with Bob, at level 0.
 fn club() -> World {
@@ -116,13 +119,13 @@ fn a_mute_covers_reactions_and_a_back_end_in_the_users_name_only_from_level_5() 
 
         let react = MessageAction::React { reaction: "buy".into(), on: true };
         assert_eq!(world.on_message("bob", &of_group("club"), seq.0, react).err(), refusal);
-        let send = proto::im::command::Send {
+        let send = crate::model::command::Send {
             conversation: of_group("club"),
             key: key(99),
             content: text("buy"),
             options: MessageOptions::default(),
         };
-        let as_bob = proto::im::Actor::Backend { user: Some(user("bob")) };
+        let as_bob = crate::model::Actor::Backend { user: Some(user("bob")) };
         assert_eq!(world.act(as_bob, ChatAction::Send(send.into())).err(), refusal);
     }
 }

@@ -4,18 +4,22 @@ use alloc::{format, vec};
 
 use proto::{
     id::NodeId,
-    im::{
-        ChatAction, ChatCommand, ChatEvent, ChatReply, LiveChatAction, LiveChatId, LiveChatLease,
-        Reject, Restriction,
-        limit::{LIVE_LEASE_KEPT, LIVE_LEASES_MAX, LIVE_RESTRICTIONS_MAX},
-    },
+    im::{LiveChatAction, LiveChatId, LiveChatLease, Reject, Restriction},
     level::Level,
     store::Batch,
     time::LogTime,
 };
 
 use super::make::{BACKEND, World, by};
-use crate::{apply_at_level, key, live_chat_lease::LeaseCount, tx::encode};
+use crate::{
+    apply_at_level, key,
+    live_chat_lease::LeaseCount,
+    model::{
+        ChatAction, ChatCommand, ChatEvent, ChatReply,
+        limit::{LIVE_LEASE_KEPT, LIVE_LEASES_MAX, LIVE_RESTRICTIONS_MAX},
+    },
+    tx::encode,
+};
 
 const ONE: NodeId = NodeId(1);
 const TWO: NodeId = NodeId(2);
@@ -146,11 +150,14 @@ fn a_ban_keeps_the_lease_of_an_empty_chat_until_it_ends_from_level_5_on() {
         ask(&mut world, "the show", LiveChatAction::End { epoch: Some(epoch) });
         world.later(23 * kept_ms());
         world.keep_house();
-        assert_eq!(crate::has_live_chat(&world.rows, &room("the show")), is_kept);
+        assert_eq!(
+            state_machine::chat_table::has_live_chat(&world.rows, &room("the show")),
+            is_kept
+        );
 
         world.later(kept_ms());
         world.keep_house();
-        assert!(!crate::has_live_chat(&world.rows, &room("the show")));
+        assert!(!state_machine::chat_table::has_live_chat(&world.rows, &room("the show")));
     }
 }
 

@@ -4,10 +4,19 @@ use alloc::{boxed::Box, collections::BTreeSet, string::String, vec::Vec};
 
 use proto::{
     im::{
-        Actor, Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, ClientKey, CommandOutput,
-        Content, ConversationId, Credential, GroupId, GroupKind, Message, MessageOptions, Query,
-        QueryKind, Reject, Sequence, UserId,
+        ClientKey, ConversationId, Credential, GroupId, Reject, Sequence, UserId,
         account::{ContactRules, Profile},
+    },
+    level::Level,
+    store::{Batch, Direction, Memory},
+    time::LogTime,
+};
+
+use crate::{
+    apply_at_level, check_invariants,
+    model::{
+        Actor, Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, CommandOutput, Content,
+        GroupKind, Message, MessageOptions, Query, QueryKind,
         command::{
             AccountAction, ConversationAction, GroupAction, MessageAction, NewGroup,
             RelationAction, Send,
@@ -15,12 +24,8 @@ use proto::{
         group::GroupInfo,
         query::{ConversationView, SyncAnswer, SyncFrom},
     },
-    level::Level,
-    store::{Batch, Direction, Memory},
-    time::LogTime,
+    query,
 };
-
-use crate::{apply_at_level, check_invariants, query};
 
 pub(super) const START: LogTime = LogTime(1_700_000_000_000);
 

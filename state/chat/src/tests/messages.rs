@@ -4,15 +4,17 @@ use alloc::{boxed::Box, string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::im::{
-    Answer, Body, ChatAction, ChatEvent, ChatReply, Content, GroupKind, MessageOptions, QueryKind,
     Reject, Sequence,
     account::{Allowed, ContactRules},
+};
+
+use super::make::{World, between, by, key, new_group, of_group, text, user, users};
+use crate::model::{
+    Answer, Body, ChatAction, ChatEvent, ChatReply, Content, GroupKind, MessageOptions, QueryKind,
     command::{AccountAction, GroupAction, MessageAction, RelationAction, Send},
     limit::{CONTENT_BYTES_MAX, PINS_MAX, REACTIONS_PER_USER_MAX},
     message::{File, Mentions, Preview, RemovalReason},
 };
-
-use super::make::{World, between, by, key, new_group, of_group, text, user, users};
 
 fn withdraw(how: RemovalReason) -> MessageAction {
     MessageAction::Withdraw { how }
@@ -116,7 +118,7 @@ fn content_is_checked() {
         (custom(""), false),
         (custom("gift"), true),
         (Content::Merged { title: "t".into(), items: vec![] }, false),
-        (Content::Tip(proto::im::message::SystemMessage::Left { user: user("bob") }), false),
+        (Content::Tip(crate::model::message::SystemMessage::Left { user: user("bob") }), false),
     ];
     for (content, good) in rows {
         let sent = world.send_all("ada", &conversation, content.clone(), MessageOptions::default());
@@ -194,7 +196,7 @@ fn a_page_of_revisions_moves_on_even_if_the_viewer_sees_none_of_it() {
         world.say("ada", &conversation, "x").unwrap();
         world.on_message("ada", &conversation, seq, MessageAction::Pin { on: true }).unwrap();
     }
-    let clear = proto::im::command::ConversationAction::Clear;
+    let clear = crate::model::command::ConversationAction::Clear;
     world.on_conversation("bob", &conversation, clear).unwrap();
 
     for (after, expected) in [(0, (2, true)), (2, (3, false)), (3, (3, false))] {

@@ -5,10 +5,7 @@ use alloc::{collections::BTreeMap, vec::Vec};
 
 use proptest::prelude::*;
 use proto::{
-    im::{
-        ChatAction, ChatCommand, ChatEvent, CommandOutput, Reject,
-        command::{ConversationAction, GroupAction},
-    },
+    im::Reject,
     level::Level,
     store::{Batch, Memory},
 };
@@ -17,7 +14,13 @@ use super::{
     reference::{Reference, commands},
     strategy::{Step, config, history, history_of},
 };
-use crate::{apply, apply_at_level, check_invariants};
+use crate::{
+    apply, apply_at_level, check_invariants,
+    model::{
+        ChatAction, ChatCommand, ChatEvent, CommandOutput,
+        command::{ConversationAction, GroupAction},
+    },
+};
 
 fn run(rows: &mut Memory, step: &Step) -> Result<CommandOutput, Reject> {
     run_at_level(rows, Level::MAX, step)
@@ -150,7 +153,7 @@ proptest! {
 
 /// Commands that say "now", or go on with what is due: doing them again is not the same.
 fn may_differ(command: &ChatCommand) -> bool {
-    use proto::im::{
+    use crate::model::{
         ChatAction,
         command::{AccountAction, GroupAction, RelationAction},
     };
@@ -197,7 +200,7 @@ fn histories_reach_what_they_are_to_test() {
                 ChatEvent::Dismissed { .. } => "dismissed",
                 ChatEvent::Trimmed { .. } => "trimmed",
                 ChatEvent::GroupChanged { .. } => "group changed",
-                ChatEvent::Changed { entity: proto::im::Entity::Friend(_), .. } => "friend",
+                ChatEvent::Changed { entity: crate::model::Entity::Friend(_), .. } => "friend",
                 _ => "other",
             });
             let whats: Vec<&str> = whats.collect();

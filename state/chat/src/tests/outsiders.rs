@@ -4,14 +4,17 @@ use alloc::{boxed::Box, vec};
 
 use proto::{
     im::{
-        Answer, ChatAction, GroupKind, MessageOptions, QueryKind, Reject, Sequence,
+        Reject, Sequence,
         account::{Allowed, ContactRules},
-        command::{AccountAction, ProfileChange, RelationAction, Send},
     },
     level::Level,
 };
 
 use super::make::{START, World, by, group, key, new_group, of_group, text, user, users};
+use crate::model::{
+    Answer, ChatAction, GroupKind, MessageOptions, QueryKind,
+    command::{AccountAction, ProfileChange, RelationAction, Send},
+};
 
 #[test]
 fn revoking_all_tokens_ends_those_issued_before_once_the_level_allows() {

@@ -2,12 +2,10 @@
 
 use alloc::{string::String, vec::Vec};
 
-use proto::{
-    im::{ConversationId, command::MessageAction},
-    level::Level,
-};
+use proto::{im::ConversationId, level::Level};
 
 use super::make::{World, between};
+use crate::model::command::MessageAction;
 
 const HEART: &str = "\u{2764}";
 const EMOJI_HEART: &str = "\u{2764}\u{fe0f}";

@@ -8,18 +8,20 @@ use alloc::{
 
 use proptest::prelude::*;
 use proto::{
-    im::{
-        Actor, Answer, ChatAction, ChatCommand, ClientKey, Content, ConversationId, GroupId,
-        GroupKind, Query, QueryKind, Sequence, UserId,
-        command::{ConversationAction, GroupAction, RelationAction},
-        query::PageOf,
-    },
+    im::{ClientKey, ConversationId, GroupId, Sequence, UserId},
     store::{Direction, Memory},
     time::LogTime,
 };
 
 use super::strategy::{conversation, group, new_group, relation_action, send, user};
-use crate::query;
+use crate::{
+    model::{
+        Actor, Answer, ChatAction, ChatCommand, Content, GroupKind, Query, QueryKind,
+        command::{ConversationAction, GroupAction, RelationAction},
+        query::PageOf,
+    },
+    query,
+};
 
 /// Commands that the reference knows, all by users.
 pub(super) fn commands() -> impl Strategy<Value = ChatCommand> {
@@ -397,8 +399,10 @@ fn check_part(
         .take(100)
         .map(|(seq, said)| (seq, said.sender.clone(), said.words.clone()))
         .collect();
-    let words = |message: proto::im::Message| match message.body {
-        proto::im::Body::Content(Content::Text { text }) => (message.seq.0, message.sender, text),
+    let words = |message: crate::model::Message| match message.body {
+        crate::model::Body::Content(Content::Text { text }) => {
+            (message.seq.0, message.sender, text)
+        }
         _ => (message.seq.0, message.sender, String::new()),
     };
     let found: Vec<_> = page.messages.into_iter().map(words).collect();

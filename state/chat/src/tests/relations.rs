@@ -3,15 +3,18 @@
 use alloc::{boxed::Box, string::String, vec::Vec};
 
 use proto::im::{
-    Answer, ChatAction, ChatReply, QueryKind, Reject,
+    Reject,
     account::{ContactRules, FriendRule},
+};
+
+use super::make::{World, by, user};
+use crate::model::{
+    Answer, ChatAction, ChatReply, QueryKind,
     command::{AccountAction, FriendGroupAction, RelationAction},
     event::RequestOutcome,
     query::PageOf,
     relation::Relation,
 };
-
-use super::make::{World, by, user};
 
 fn request(remark: &str) -> RelationAction {
     RelationAction::Request {

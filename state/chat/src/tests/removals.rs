@@ -4,18 +4,21 @@ use alloc::{boxed::Box, vec::Vec};
 use core::time::Duration;
 
 use proto::{
-    im::{
-        Answer, ChatReply, ConversationId, GroupKind, MessageOptions, QueryKind, Reject, Sequence,
+    im::{ConversationId, Reject, Sequence},
+    level::Level,
+};
+
+use super::make::{World, new_group, of_group, text, user, users};
+use crate::{
+    key::table,
+    model::{
+        Answer, ChatReply, GroupKind, MessageOptions, QueryKind,
         command::{ConversationAction, GroupAction, MessageAction, OptionsChange},
         group::GroupRules,
         message::{Mentions, RemovalReason},
         query::PageOf,
     },
-    level::Level,
 };
-
-use super::make::{World, new_group, of_group, text, user, users};
-use crate::key::table;
 
 const DELETE: MessageAction = MessageAction::Withdraw { how: RemovalReason::Deleted };
 const HOUR: Duration = Duration::from_hours(1);

@@ -4,20 +4,21 @@ use alloc::{boxed::Box, vec::Vec};
 use core::time::Duration;
 
 use proto::{
-    im::{
-        Answer, Body, ChatAction, ChatReply, ConversationId, GroupKind, MessageOptions, QueryKind,
-        Reject,
-        command::{AccountAction, GroupAction, RelationAction, ScheduledMessage, Send},
-        limit::{SCHEDULE_AHEAD_MAX, SCHEDULE_FAILURE_KEPT, SCHEDULED_MAX},
-        reject::LimitKind,
-    },
+    im::{ConversationId, Reject, reject::LimitKind},
     time::LogTime,
 };
 
 use super::make::{
     BACKEND, START, World, between, by, key, new_group, of_group, text, user, users,
 };
-use crate::key::table;
+use crate::{
+    key::table,
+    model::{
+        Answer, Body, ChatAction, ChatReply, GroupKind, MessageOptions, QueryKind,
+        command::{AccountAction, GroupAction, RelationAction, ScheduledMessage, Send},
+        limit::{SCHEDULE_AHEAD_MAX, SCHEDULE_FAILURE_KEPT, SCHEDULED_MAX},
+    },
+};
 
 const NOON: LogTime = LogTime(START.0 + 60_000);
 

@@ -3,14 +3,17 @@
 use alloc::{boxed::Box, string::String};
 use core::time::Duration;
 
-use proto::im::{
-    ChatAction, ChatReply, GroupKind, MessageOptions, Reject, Role, Sequence,
-    command::{ExtraRules, GroupAction, NewChannel, Send},
-    limit::SLOW_MODE_MAX,
-};
+use proto::im::{Reject, Role, Sequence};
 
 use super::make::{World, by, group, key, new_group, of_group, text, user, users};
-use crate::scheduled;
+use crate::{
+    model::{
+        ChatAction, ChatReply, GroupKind, MessageOptions,
+        command::{ExtraRules, GroupAction, NewChannel, Send},
+        limit::SLOW_MODE_MAX,
+    },
+    scheduled,
+};
 
 const MINUTE: Duration = Duration::from_mins(1);
 

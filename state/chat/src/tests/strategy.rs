@@ -13,20 +13,22 @@ use std::format;
 use proptest::{collection::btree_set, option, prelude::*, test_runner::RngSeed};
 use proto::{
     im::{
-        Actor, ChatAction, ChatCommand, ConversationId, GroupId, GroupKind, MessageOptions,
-        Platform, Role, Sequence, SessionId, Settings, UserId,
+        ConversationId, GroupId, Platform, Role, Sequence, SessionId, Settings, UserId,
         account::{Allowed, ContactRules, DevicePolicy, FriendRule, RefreshHash},
-        command::{
-            AccountAction, ConversationAction, FriendGroupAction, GroupAction, GroupChange, Keep,
-            Login, MessageAction, NewGroup, ProfileChange, RelationAction, Send, SettingsChange,
-        },
-        group::{GroupInfo, GroupRules, InviteRule, JoinRule},
-        message::{Mentions, RemovalReason},
     },
     time::LogTime,
 };
 
 use super::make::{self, START, create, key, text};
+use crate::model::{
+    Actor, ChatAction, ChatCommand, GroupKind, MessageOptions,
+    command::{
+        AccountAction, ConversationAction, FriendGroupAction, GroupAction, GroupChange, Keep,
+        Login, MessageAction, NewGroup, ProfileChange, RelationAction, Send, SettingsChange,
+    },
+    group::{GroupInfo, GroupRules, InviteRule, JoinRule},
+    message::{Mentions, RemovalReason},
+};
 
 /// A step of a history: milliseconds on the log's clock, and the command.
 pub(super) type Step = (LogTime, ChatCommand);
@@ -227,7 +229,7 @@ fn group_action() -> impl Strategy<Value = GroupAction> {
         2 => rules().prop_map(|rules| GroupAction::SetRules(Box::new(rules))),
         1 => (option::of(any::<bool>()), option::of(0..30_u64)).prop_map(|(discoverable, wait_s)| {
             let slow_mode = Some(wait_s.map(Duration::from_secs));
-            let extra = proto::im::command::ExtraRules { discoverable, slow_mode, members_edit: None };
+            let extra = crate::model::command::ExtraRules { discoverable, slow_mode, members_edit: None };
             GroupAction::ChangeExtraRules { change: Box::default(), extra }
         }),
         1 => Just(GroupAction::Dismiss),

@@ -9,13 +9,7 @@ use alloc::{
 
 use proptest::prelude::*;
 use proto::{
-    im::{
-        Answer, ChatAction, ChatCommand, ChatReply, Entity, Head, Query, QueryKind, Sequence,
-        UserSeq,
-        command::{AccountAction, ConversationAction, ProfileChange, RelationAction},
-        conversation::{ChangeHead, Retention},
-        query::{ConversationView, HeadCursor, SyncFrom, Value},
-    },
+    im::{Sequence, UserSeq},
     store::{Batch, Memory, RESTORED_AT_KEY},
     time::LogTime,
 };
@@ -24,7 +18,16 @@ use super::{
     make::{World, between, user},
     strategy::{config, history},
 };
-use crate::{apply, key, query, tx};
+use crate::{
+    apply, key,
+    model::{
+        Answer, ChatAction, ChatCommand, ChatReply, Entity, Head, Query, QueryKind,
+        command::{AccountAction, ConversationAction, ProfileChange, RelationAction},
+        conversation::{ChangeHead, Retention},
+        query::{ConversationView, HeadCursor, SyncFrom, Value},
+    },
+    query, tx,
+};
 
 fn from(after: u64, heads: HeadCursor) -> SyncFrom {
     SyncFrom {

@@ -5,9 +5,20 @@ use core::time::Duration;
 
 use proptest::prelude::*;
 use proto::{
-    im::{
-        Answer, Body, ChatAction, ChatCommand, ChatEvent, ChatReply, ClientKey, ConversationId,
-        GroupKind, Message, MessageOptions, QueryKind, Reject, Sequence, UserId,
+    im::{ClientKey, ConversationId, Reject, Sequence, UserId},
+    store::{Batch, Direction},
+};
+
+use super::{
+    make::{World, between, by, new_group, of_group, text, user, users},
+    strategy::{USERS, config, conversation_history},
+};
+use crate::{
+    ChatRows, apply,
+    key::table,
+    model::{
+        Answer, Body, ChatAction, ChatCommand, ChatEvent, ChatReply, GroupKind, Message,
+        MessageOptions, QueryKind,
         command::{
             AccountAction, ConversationAction, GroupAction, MessageAction, RelationAction, Send,
         },
@@ -17,14 +28,8 @@ use proto::{
         query::PageOf,
         thread::ThreadView,
     },
-    store::{Batch, Direction},
+    tx,
 };
-
-use super::{
-    make::{World, between, by, new_group, of_group, text, user, users},
-    strategy::{USERS, config, conversation_history},
-};
-use crate::{ChatRows, apply, key::table, tx};
 
 const RECALL: MessageAction = MessageAction::Withdraw { how: RemovalReason::Recalled };
 

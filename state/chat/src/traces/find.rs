@@ -3,7 +3,7 @@
 use alloc::{collections::BTreeMap, vec, vec::Vec};
 
 use proto::{
-    im::{ConversationId, Group, GroupId, Message, Sequence, UserId, command::ScheduledMessage},
+    im::{ConversationId, GroupId, Sequence, UserId},
     store::{Direction, ScanControl, View, after_prefix},
     time::LogTime,
 };
@@ -11,6 +11,7 @@ use proto::{
 use super::{Trace, TraceKind, has_words, is_disabled, made_groups, renaming_in};
 use crate::{
     key::{self, Key, Rest, table},
+    model::{Group, Message, command::ScheduledMessage},
     tx,
 };
 

@@ -11,10 +11,7 @@
 use alloc::vec::Vec;
 
 use proto::{
-    im::{
-        Body, ConversationId, Group, GroupId, Member, Message, UserId, command::GroupAction,
-        event::GroupPart, group::GroupInfo, limit::MEMBERS_MAX,
-    },
+    im::{ConversationId, GroupId, UserId},
     store::{Direction, ScanControl, View},
     time::LogTime,
 };
@@ -25,6 +22,10 @@ use crate::{
     community::channels_of,
     group::{self, GroupContext},
     key::{self, table},
+    model::{
+        Body, Group, Member, Message, command::GroupAction, event::GroupPart, group::GroupInfo,
+        limit::MEMBERS_MAX,
+    },
     tx::{self, Tx},
 };
 

@@ -19,8 +19,7 @@ use alloc::string::String;
 
 use proto::{
     im::{
-        Account, AccountState, Actor, Body, ClientKey, Content, ConversationId, GroupId, Message,
-        Reject, Role, Sequence, UserId, message::SystemMessage,
+        Account, AccountState, ClientKey, ConversationId, GroupId, Reject, Role, Sequence, UserId,
     },
     level::Level,
     store::{Batch, View},
@@ -35,6 +34,7 @@ pub use self::{
 use crate::{
     group::GroupContext,
     key,
+    model::{Actor, Body, Content, Message, message::SystemMessage},
     moderator::verify_actor,
     tx::{self, Tx},
 };

@@ -3,10 +3,7 @@
 use alloc::{string::String, vec::Vec};
 
 use proto::{
-    im::{
-        Body, ChatEvent, Message, Sequence, command::GroupAction, event::GroupPart,
-        group::Announcement, message::RemovalReason,
-    },
+    im::Sequence,
     level::{Level, Rule},
     store::{Batch, View},
     time::LogTime,
@@ -16,7 +13,12 @@ use super::{Trace, TraceKind, has_words, is_disabled, made_groups, renaming_in};
 use crate::{
     actor::VerifiedActor,
     group::{self, GroupContext},
-    key, message_edit, relation, scheduled,
+    key, message_edit,
+    model::{
+        Body, ChatEvent, Message, command::GroupAction, event::GroupPart, group::Announcement,
+        message::RemovalReason,
+    },
+    relation, scheduled,
     tx::Tx,
 };
 

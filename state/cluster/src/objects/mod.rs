@@ -1,6 +1,6 @@
 //! All stored bytes as one kind of object, and the list of those that are lost.
 //!
-//! Chat's files have their rows in [`state_chat_effects::files`], the library's files and
+//! Chat's files have their rows in [`state_machine::chat_files`], the library's files and
 //! recordings in [`state_machine::blobs`]. This module shows both alike, so that one store keeps,
 //! counts, checks and backs up all of them.
 //!
@@ -17,10 +17,9 @@ mod tests;
 use alloc::{string::String, vec, vec::Vec};
 
 use proto::{error::NodeError, id::NodeId};
-use state_chat_effects::files;
 pub use state_machine::losses::{Loss, is_lost, losses};
 use state_machine::{
-    Domain, Growth, Transaction, blobs,
+    Domain, Growth, Transaction, blobs, chat_files,
     losses::{LOSSES, TAG, forget},
 };
 
@@ -100,7 +99,7 @@ fn tell_followers(tx: &mut Transaction<'_>, loss: &Loss) {
 
 fn set_nodes(tx: &mut Transaction<'_>, id: &ObjectId, nodes: Vec<NodeId>) {
     match id.file() {
-        Some(file) => files::set_nodes(tx, file, nodes),
+        Some(file) => chat_files::set_nodes(tx, file, nodes),
         None => blobs::set_nodes(tx, id.as_str(), nodes),
     }
 }

@@ -8,8 +8,10 @@ use core::{fmt, str::FromStr};
 
 use proto::id::NodeId;
 use serde::{Deserialize, Serialize};
-use state_chat_effects::files::{FileId, Variant};
-use state_machine::blobs::{self, Place};
+use state_machine::{
+    blobs::{self, Place},
+    chat_files::{FileId, Variant},
+};
 
 /// The hexadecimal digits of a blob's id, after its prefix.
 const BLOB_DIGITS: usize = 24;

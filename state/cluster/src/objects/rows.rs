@@ -3,8 +3,11 @@
 use alloc::{vec, vec::Vec};
 
 use proto::store::View;
-use state_chat_effects::files::{self, File, Variant};
-use state_machine::blobs::{self, Blob, Place};
+use state_machine::{
+    blobs::{self, Blob, Place},
+    chat_files,
+    chat_files::{File, Variant},
+};
 
 use super::{Collection, LOSSES, Object, ObjectId, Part, Record, is_lost};
 
@@ -22,8 +25,8 @@ pub struct Page {
 pub fn record(rows: &dyn View, id: &ObjectId) -> Record {
     let (row, is_deleted) = match id.file() {
         Some(file) => (
-            files::get(rows, file).map(|file| of_file(rows, &file)),
-            files::tombstone(rows, file).is_some(),
+            chat_files::get(rows, file).map(|file| of_file(rows, &file)),
+            chat_files::tombstone(rows, file).is_some(),
         ),
         None => (
             blobs::get(rows, id.as_str()).map(|blob| of_blob(rows, &blob)),
@@ -48,7 +51,7 @@ pub fn page(
     limit: usize,
 ) -> Page {
     if collection == Collection::Files {
-        let page = files::by_id(rows, after.and_then(ObjectId::file), limit);
+        let page = chat_files::by_id(rows, after.and_then(ObjectId::file), limit);
         let next = page.last().filter(|_| page.len() == limit).map(|last| last.id.into());
         let objects = page.iter().filter_map(|file| of_file(rows, file)).collect();
         return Page { objects, next };
@@ -64,7 +67,7 @@ pub fn page(
 #[must_use]
 pub fn trash(rows: &dyn View, collection: Collection, limit: usize) -> Vec<ObjectId> {
     match collection {
-        Collection::Files => files::trash(rows, limit).into_iter().map(Into::into).collect(),
+        Collection::Files => chat_files::trash(rows, limit).into_iter().map(Into::into).collect(),
         Collection::Library => {
             blobs::trash(rows, limit).iter().filter_map(|id| id.parse().ok()).collect()
         }
@@ -76,7 +79,7 @@ pub fn trash(rows: &dyn View, collection: Collection, limit: usize) -> Vec<Objec
 #[must_use]
 pub fn is_used(rows: &dyn View, collection: Collection) -> bool {
     match collection {
-        Collection::Files => files::is_used(rows),
+        Collection::Files => chat_files::is_used(rows),
         Collection::Library | Collection::Recordings => blobs::usage(rows).is_some(),
     }
 }
@@ -84,7 +87,7 @@ pub fn is_used(rows: &dyn View, collection: Collection) -> bool {
 /// What the keys begin with of all rows that [`page`] reads.
 #[must_use]
 pub const fn row_prefixes() -> [[u8; 3]; 3] {
-    [files::FILES.prefix(), blobs::BLOBS.prefix(), LOSSES.prefix()]
+    [chat_files::FILES.prefix(), blobs::BLOBS.prefix(), LOSSES.prefix()]
 }
 
 fn of_file(rows: &dyn View, file: &File) -> Option<Object> {
@@ -111,8 +114,8 @@ fn of_blob(rows: &dyn View, blob: &Blob) -> Option<Object> {
     })
 }
 
-impl From<&files::Part> for Part {
-    fn from(part: &files::Part) -> Self {
+impl From<&chat_files::Part> for Part {
+    fn from(part: &chat_files::Part) -> Self {
         Self { variant: part.variant, bytes: part.bytes, sha256: part.sha256 }
     }
 }

@@ -3,13 +3,13 @@
 use alloc::{boxed::Box, string::ToString as _};
 use core::time::Duration;
 
-use state_chat_effects::files::Variant;
 use state_library::{
     library,
     library::{AssetAction, Change, Library, NewFile, OwnerSearch, Stage},
 };
 use state_machine::{
     blobs::{Blobs, Place},
+    chat_files::Variant,
     testing::Replica,
 };
 use state_registry::DOMAINS;

@@ -4,11 +4,11 @@ use alloc::{format, string::String, vec, vec::Vec};
 use core::time::Duration;
 
 use proto::{error::ErrorCode, id::NodeId};
-use state_chat_services::push::Subscription;
 use state_machine::{
     blobs::{self, BlobCommand, Blobs, Place},
     jobs::{self, Jobs},
     testing::Replica,
+    web_push::Subscription,
 };
 use state_registry::DOMAINS;
 

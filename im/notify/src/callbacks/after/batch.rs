@@ -1,12 +1,16 @@
 //! The body of an after-callback: the first events of one queue. Pure.
 
 use proto::{
-    im::{Answer, ConversationId, Query, QueryKind, Sequence},
+    im::{ConversationId, Sequence},
     store::View,
     time::LogTime,
 };
 use serde_json::{Value, json};
-use state_chat_effects::callbacks::{self, Ack, Entry, Front, SubscriptionId};
+use state_chat::{
+    callbacks,
+    callbacks::{Ack, Entry, Front, SubscriptionId},
+    model::{Answer, Query, QueryKind},
+};
 
 use crate::callbacks::{
     client::{Request, fields_of},

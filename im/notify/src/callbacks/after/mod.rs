@@ -1,5 +1,5 @@
 //! After-callbacks: one node at a time delivers a subscription's events from the replicated outbox
-//! of [`state_chat_effects::callbacks`], at least once and in order for each conversation.
+//! of [`state_chat::callbacks`], at least once and in order for each conversation.
 //!
 //! Codemap: `subscriber` from configuration to subscriptions; `worker` the job of one; `batch` the
 //! body; `receivers` the request; `presence` events of this node's sockets.
@@ -16,7 +16,7 @@ use cluster_log::jobs::Runner;
 use platform_auth::Reloadable;
 use platform_http::protojson::pb;
 use platform_runtime::spawn;
-use state_chat_effects::callbacks::PresenceChange;
+use state_chat::callbacks::PresenceChange;
 use tokio::task::JoinHandle;
 
 use self::{presence::Presence, receivers::Receivers};

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use cluster_log::LogClient;
 use platform_runtime::spawn;
-use state_chat_effects::callbacks::{CallbackCommand, Callbacks, PresenceChange};
+use state_chat::callbacks::{CallbackCommand, Callbacks, PresenceChange};
 use tokio::{sync::mpsc, time::sleep};
 
 use super::Outcome;

@@ -8,7 +8,10 @@ use std::{collections::BTreeMap, time::Duration};
 
 use cluster_log::LogClient;
 use platform_runtime::conditions::Condition;
-use state_chat_effects::callbacks::{self, CallbackCommand, Callbacks, Terms};
+use state_chat::{
+    callbacks,
+    callbacks::{CallbackCommand, Callbacks, Terms},
+};
 use tokio::time::{Instant, sleep};
 
 use super::{oldest_gauge, receivers::Receivers};

@@ -9,9 +9,12 @@ use cluster_log::{
 use platform_outbound::delivery::{self, Acks, Change, Turn, TurnEnd};
 use platform_runtime::conditions::{Condition, MINUTE};
 use proto::error::NodeError;
-use state_chat_effects::callbacks::{
-    self, Ack, BATCH_EVENTS_MAX, CallbackCommand, CallbackQueueEvent, Callbacks, Delivery,
-    SubscriptionId,
+use state_chat::{
+    callbacks,
+    callbacks::{
+        Ack, BATCH_EVENTS_MAX, CallbackCommand, CallbackQueueEvent, Callbacks, Delivery,
+        SubscriptionId,
+    },
 };
 use tokio::sync::watch;
 

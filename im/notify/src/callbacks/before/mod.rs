@@ -23,9 +23,11 @@ use platform_http::protojson::pb;
 use proto::{
     application::claimant,
     error::{ErrorCode, NodeError},
-    im::{ChatAction, ChatCommand},
 };
-use state_chat_effects::callbacks::application_of;
+use state_chat::{
+    callbacks::application_of,
+    model::{ChatAction, ChatCommand},
+};
 use tokio::time::Instant;
 
 pub use self::answer::{Answer, Changes};

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use im_server::review::{Caption, LiveMessage, ReviewSubject, SignUp, Upload};
 use platform_http::protojson::pb;
-use proto::im::{
-    Actor, ChatAction, ChatCommand, ConversationId, MessageOptions, Profile, Sequence,
+use proto::im::{ConversationId, Profile, Sequence};
+use serde_json::{Map, Value, json};
+use state_chat::model::{
+    Actor, ChatAction, ChatCommand, MessageOptions,
     command::{AccountAction, GroupAction, MessageAction, ProfileChange, RelationAction},
 };
-use serde_json::{Map, Value, json};
 
 use crate::callbacks::{client::fields_of, wire::Wire};
 

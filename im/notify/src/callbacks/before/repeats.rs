@@ -8,11 +8,8 @@ use std::{
 
 use aws_lc_rs::digest::{SHA256, digest};
 use cluster_log::LogClient;
-use proto::{
-    error::NodeError,
-    im::{Actor, ChatAction, ChatCommand, ChatReply, Content, command::Send},
-    store::Batch,
-};
+use proto::{error::NodeError, store::Batch};
+use state_chat::model::{Actor, ChatAction, ChatCommand, ChatReply, Content, command::Send};
 use tokio::{sync::OnceCell, time::Instant};
 
 /// Most verdicts that are remembered. An older one is forgotten, and asked for again.

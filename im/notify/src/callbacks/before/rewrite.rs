@@ -9,11 +9,12 @@ use cluster_http::Error;
 use im_core::requests;
 use im_server::review::ReviewSubject;
 use platform_http::protojson::{normalise, pb};
-use proto::im::{
-    ChatAction, Content, UserId,
+use proto::im::UserId;
+use serde_json::json;
+use state_chat::model::{
+    ChatAction, Content,
     command::{AccountAction, GroupAction, MessageAction, RelationAction, Send},
 };
-use serde_json::json;
 
 use super::answer::Changes;
 use crate::callbacks::{

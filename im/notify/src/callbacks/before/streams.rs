@@ -10,7 +10,7 @@ use live_core::{
 };
 use proto::{application::claimant, error::ErrorCode, id::StreamName};
 use serde_json::{Map, Value, json};
-use state_chat_effects::callbacks::application_of;
+use state_chat::callbacks::application_of;
 use state_streams::stream_bans::LABEL_BYTES_MAX;
 
 use super::{Answer, Before, Changes, address::Address};

@@ -12,7 +12,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     time::LogTime,
 };
-use state_chat_services::push::{ClaimedPage, HolderAction, Kind};
+use state_chat::push::{ClaimedPage, HolderAction, Kind};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::{Dispatcher, Tasks};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use futures_util::future::join_all;
 use proto::error::NodeError;
-use state_chat_services::push::Kind;
+use state_chat::push::Kind;
 
 use super::Dispatcher;
 use crate::push::{counters::Skip, direct::DirectPush, holder::Record};

@@ -28,8 +28,12 @@ use proto::{
     store::{RESTORED_AT_KEY, View},
     time::LogTime,
 };
-use state_chat_services::push::{self, Dispatch, HolderAction, Push, PushCommand};
-use state_machine::{chat::Chat, jobs::Job};
+use state_chat::{
+    domain::Chat,
+    push,
+    push::{Dispatch, HolderAction, Push, PushCommand},
+};
+use state_machine::jobs::Job;
 use tokio::{
     sync::Semaphore,
     task::JoinSet,

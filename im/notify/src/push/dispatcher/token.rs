@@ -1,7 +1,10 @@
 //! The cluster's one APNs token. Apple refuses a team that signs new ones too often.
 
 use proto::error::{ErrorCode, NodeError};
-use state_chat_services::push::{self, HolderAction, SealedToken};
+use state_chat::{
+    push,
+    push::{HolderAction, SealedToken},
+};
 
 use super::Dispatcher;
 use crate::{providers::ApnsToken, push::service::Clients};

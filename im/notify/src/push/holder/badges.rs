@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use proto::{im::UserId, time::LogTime};
-use state_chat_services::push::TargetId;
+use state_chat::push::TargetId;
 
 use super::shown::{hash, make_room};
 

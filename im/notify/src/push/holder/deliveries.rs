@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use im_server::ConnectedDevice;
 use proto::{im::ConversationId, time::LogTime};
-use state_chat_services::push::{ClaimedPage, Failure, Kind, TargetId};
+use state_chat::push::{ClaimedPage, Failure, Kind, TargetId};
 
 use super::{
     Holder, Record,

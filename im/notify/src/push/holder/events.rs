@@ -3,10 +3,13 @@
 use std::time::Duration;
 
 use proto::{
-    im::{Body, ChatEvent, ConversationId, Entity, Message, Sequence, UserId},
+    im::{ConversationId, Sequence, UserId},
     time::LogTime,
 };
-use state_chat_services::push;
+use state_chat::{
+    model::{Body, ChatEvent, Entity, Message},
+    push,
+};
 
 use super::{Holder, schedule::WAITING_MAX};
 use crate::push::{

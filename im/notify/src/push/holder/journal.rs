@@ -8,7 +8,7 @@ use std::{
 use platform_runtime::conditions::{Condition, MINUTE};
 use proto::time::LogTime;
 use serde::{Deserialize, Serialize};
-use state_chat_services::push::{Kind, TargetId};
+use state_chat::push::{Kind, TargetId};
 
 use super::shown::make_room;
 use crate::{

@@ -27,9 +27,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-use state_chat_services::push::{
-    ClaimedPage, Failure, Retry, SETTLED_ROWS_MAX, Settlement, TargetId,
-};
+use state_chat::push::{ClaimedPage, Failure, Retry, SETTLED_ROWS_MAX, Settlement, TargetId};
 
 #[cfg(test)]
 pub(crate) use self::schedule::WAITING_MAX;

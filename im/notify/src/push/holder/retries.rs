@@ -6,7 +6,7 @@ use std::{
 };
 
 use proto::time::LogTime;
-use state_chat_services::push::{Retry, SETTLED_ROWS_MAX, Settlement, TargetId};
+use state_chat::push::{Retry, SETTLED_ROWS_MAX, Settlement, TargetId};
 
 use super::timetable::Timetable;
 use crate::push::{

@@ -6,7 +6,7 @@ use proto::{
     im::{Sequence, UserId},
     time::LogTime,
 };
-use state_chat_services::push::TargetId;
+use state_chat::push::TargetId;
 
 use super::{
     Delivery, Holder,

@@ -11,7 +11,7 @@ use proto::{
     im::{Sequence, UserId},
     time::LogTime,
 };
-use state_chat_services::push::TargetId;
+use state_chat::push::TargetId;
 
 use crate::{
     providers::CLOSED_MAX,

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use proto::{
-    im::{
-        Body, ConversationId, Head, Message, MessageOptions, Sequence, UserId, message::Priority,
-    },
+    im::{ConversationId, Sequence, UserId},
     time::LogTime,
 };
-use state_chat::ChatRows;
+use state_chat::{
+    ChatRows,
+    model::{Body, Head, Message, MessageOptions, message::Priority},
+};
 
 /// Most messages that are read for one digest, newest first.
 const MESSAGES_MAX: usize = 1_000;

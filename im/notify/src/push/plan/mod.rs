@@ -14,12 +14,11 @@ use std::{
 
 use parking_lot::Mutex;
 use proto::{
-    im::{ConversationId, Head, Sequence, UserId},
+    im::{ConversationId, Sequence, UserId},
     store::View,
     time::LogTime,
 };
-use state_chat::ChatRows;
-use state_chat_services::push::{self, Target};
+use state_chat::{ChatRows, model::Head, push, push::Target};
 
 pub(crate) use self::digest::is_pushed;
 use self::{digest::Digest, recovery::Scan, rules::Recipient};

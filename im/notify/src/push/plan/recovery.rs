@@ -6,7 +6,7 @@ use proto::{
     im::{ConversationId, UserId},
     time::LogTime,
 };
-use state_chat_services::push;
+use state_chat::push;
 
 use super::{PAGE_ROWS, Pass, Step};
 use crate::push::{

@@ -1,7 +1,7 @@
 //! Reads what devices should show after a change that is no news.
 
 use proto::im::{ConversationId, UserId};
-use state_chat_services::push::{self, Target};
+use state_chat::{push, push::Target};
 
 use super::Pass;
 use crate::push::{

@@ -1,12 +1,11 @@
 //! What one member is told of a conversation: cursors, mentions, mute and invitations.
 
 use proto::{
-    im::{ConversationId, Member, Sequence, UserId},
+    im::{ConversationId, Sequence, UserId},
     level::Level,
     time::LogTime,
 };
-use state_chat::ChatRows;
-use state_chat_services::push::Settings;
+use state_chat::{ChatRows, model::Member, push::Settings};
 
 use super::digest::{Digest, Item, NewestBySender};
 use crate::push::{

@@ -10,8 +10,7 @@ use proto::{
     im::{AccountState, UserId},
     store::View,
 };
-use state_chat::ChatRows;
-use state_chat_services::push;
+use state_chat::{ChatRows, push};
 use state_machine::check_length;
 
 use super::{read, status::delivery};

@@ -15,7 +15,7 @@ use im_server::{Chat, rest::ChatCaller};
 use platform_http::protojson::pb;
 use proto::{error::ErrorCode, im::UserId, store::View};
 use serde_json::{Value, json};
-use state_chat_services::push::{self, Kind};
+use state_chat::{push, push::Kind};
 
 use self::reminders::Viewer;
 use crate::push::{dispatcher::DispatchWorker, service::Service};

@@ -16,7 +16,7 @@ use cluster_http::{
 use platform_auth::{REMINDS_CLAIM, viewing::Viewing};
 use platform_http::protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::StreamName};
-use state_chat_services::push::Address;
+use state_chat::push::Address;
 use state_machine::check_length;
 use state_streams::stream_details::{self, Reminder, StreamDetailsCommand, StreamDetailsDomain};
 use tokio::time::Instant;

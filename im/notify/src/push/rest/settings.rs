@@ -9,8 +9,9 @@ use im_server::rest::ChatCaller;
 use jiff::tz::TimeZone;
 use platform_http::protojson::{ProtoJson, normalise, pb};
 use serde_json::{Map, Value};
-use state_chat_services::push::{
-    self, Preview, Push, PushCommand, QuietHours, QuietPeriod, Settings, SettingsChange,
+use state_chat::{
+    push,
+    push::{Preview, Push, PushCommand, QuietHours, QuietPeriod, Settings, SettingsChange},
 };
 
 use super::read;

@@ -4,7 +4,10 @@ use axum::extract::State;
 use cluster_http::{Error, endpoint::ApiRequest};
 use im_server::rest::ChatCaller;
 use platform_http::protojson::{ProtoJson, pb};
-use state_chat_services::push::{self, Dispatch, Kind};
+use state_chat::{
+    push,
+    push::{Dispatch, Kind},
+};
 use state_machine::jobs::Job;
 
 use super::{read, targets::is_served, wire_kind};

@@ -13,8 +13,9 @@ use proto::{
     error::{ErrorCode, NodeError},
     store::View,
 };
-use state_chat_services::push::{
-    self, Address, ApnsAddress, Kind, Push, PushCommand, Target, TargetId,
+use state_chat::{
+    push,
+    push::{Address, ApnsAddress, Kind, Push, PushCommand, Target, TargetId},
 };
 
 use super::{read, wire_kind};

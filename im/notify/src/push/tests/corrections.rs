@@ -3,20 +3,22 @@
 use std::{cell::Cell, time::Duration};
 
 use proto::{
-    im::{
-        Actor, Answer, ChatAction, ChatCommand, Content, GroupKind, MessageOptions, Query,
-        QueryKind, Sequence,
-        account::Settings,
-        command::{ConversationAction, GroupAction, MessageAction, RelationAction, SettingsChange},
-        message::RemovalReason,
-    },
+    im::{Sequence, account::Settings},
     store::{Direction, ScanControl, View},
     time::LogTime,
 };
 use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
-use state_chat::ChatRows;
-use state_chat_services::push::Kind;
-use state_machine::chat::Chat;
+use state_chat::{
+    ChatRows,
+    domain::Chat,
+    model::{
+        Actor, Answer, ChatAction, ChatCommand, Content, GroupKind, MessageOptions, Query,
+        QueryKind,
+        command::{ConversationAction, GroupAction, MessageAction, RelationAction, SettingsChange},
+        message::RemovalReason,
+    },
+    push::Kind,
+};
 
 use super::{
     rules::{NONE, PRIVATE, TEAM, connect, mentioning, with_group},

@@ -1,7 +1,11 @@
 //! Services that are down, changes of holder, and overload.
 
-use proto::im::{ChatEvent, GroupKind, MessageOptions, Sequence, command::ConversationAction};
-use state_chat_services::push::{self, Kind};
+use proto::im::Sequence;
+use state_chat::{
+    model::{ChatEvent, GroupKind, MessageOptions, command::ConversationAction},
+    push,
+    push::Kind,
+};
 
 use super::{
     rules::{NONE, PRIVATE, TEAM},

@@ -1,7 +1,9 @@
 //! Quiet hours in civil time, and the summary at their end.
 
-use proto::im::GroupKind;
-use state_chat_services::push::{QuietHours, QuietPeriod, Settings, SettingsChange};
+use state_chat::{
+    model::GroupKind,
+    push::{QuietHours, QuietPeriod, Settings, SettingsChange},
+};
 
 use super::{
     rules::{NONE, PRIVATE, TEAM, mentioning},

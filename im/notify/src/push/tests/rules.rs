@@ -4,19 +4,21 @@ use std::time::Duration;
 
 use im_server::ConnectedDevice;
 use proto::{
-    im::{
-        Actor, ChatAction, ChatCommand, ClientKey, Content, GroupKind, MessageOptions, Role,
-        Sequence,
+    im::{ClientKey, Role, Sequence},
+    time::LogTime,
+};
+use state_chat::{
+    domain::Chat,
+    model::{
+        Actor, ChatAction, ChatCommand, Content, GroupKind, MessageOptions, command,
         command::{
-            self, AccountAction, ConversationAction, GroupAction, MessageAction, ProfileChange,
+            AccountAction, ConversationAction, GroupAction, MessageAction, ProfileChange,
             RelationAction,
         },
         message::{Mentions, Priority, RemovalReason},
     },
-    time::LogTime,
+    push::{Kind, SettingsChange},
 };
-use state_chat_services::push::{Kind, SettingsChange};
-use state_machine::chat::Chat;
 
 use super::world::{World, user};
 
@@ -247,7 +249,7 @@ fn the_channels_of_a_muted_community_push_only_mentions_and_leave_the_badge() {
         let channel = command::NewChannel {
             key: ClientKey::default(),
             community: "team".parse().unwrap(),
-            info: proto::im::group::GroupInfo::default(),
+            info: state_chat::model::group::GroupInfo::default(),
             is_private: false,
             members: [].into(),
         };

@@ -6,24 +6,27 @@ use im_server::ConnectedDevice;
 use platform_auth::secret::Secret;
 use proto::{
     id::NodeId,
-    im::{
-        self as chat, Actor, ChatAction, ClientKey, Content, Credential, GroupKind, MessageOptions,
-        Sequence, UserId,
-        account::ContactRules,
-        command::{AccountAction, ConversationAction, GroupAction, NewGroup, Send},
-        group::GroupInfo,
-    },
+    im::{ClientKey, Credential, Sequence, UserId, account::ContactRules},
     level::Level,
     store::{Batch, Memory},
     time::LogTime,
 };
-use state_chat_services::push::{
-    self, Address, ApnsAddress, Dispatch, HolderAction, Kind, Push, PushCommand, SettingsChange,
-    Subscription, TargetId,
+use state_chat::{
+    domain::Chat,
+    model,
+    model::{
+        Actor, ChatAction, Content, GroupKind, MessageOptions,
+        command::{AccountAction, ConversationAction, GroupAction, NewGroup, Send},
+        group::GroupInfo,
+    },
+    push,
+    push::{
+        Address, ApnsAddress, Dispatch, HolderAction, Kind, Push, PushCommand, SettingsChange,
+        Subscription, TargetId,
+    },
 };
 use state_machine::{
     Domain, Machine,
-    chat::Chat,
     jobs::{Jobs, Leased as _},
 };
 use state_registry::DOMAINS;
@@ -107,7 +110,7 @@ impl World {
             panic!("{:?}", reject.into());
         }
         for state_machine::Events { events, .. } in applied.events {
-            for event in events.downcast_ref::<Vec<chat::ChatEvent>>().into_iter().flatten() {
+            for event in events.downcast_ref::<Vec<model::ChatEvent>>().into_iter().flatten() {
                 self.holder.handle_chat(event.clone(), self.now);
             }
             for event in events.downcast_ref::<Vec<push::PushEvent>>().into_iter().flatten() {
@@ -132,7 +135,7 @@ impl World {
     pub(super) fn act(&mut self, name: &str, action: ChatAction) {
         self.now.0 += 2;
         let actor = Actor::User { user: user(name), session: None, epoch: None };
-        self.apply::<Chat>(&chat::ChatCommand { actor, action });
+        self.apply::<Chat>(&model::ChatCommand { actor, action });
     }
 
     pub(super) fn enroll(&mut self, name: &str) {
@@ -140,7 +143,7 @@ impl World {
         let (credential, profile) = (Credential::External, Box::default());
         let action = AccountAction::Create { key, credential, profile, rules };
         let action = ChatAction::Account { user: user(name), action };
-        self.apply::<Chat>(&chat::ChatCommand { actor: Actor::Backend { user: None }, action });
+        self.apply::<Chat>(&model::ChatCommand { actor: Actor::Backend { user: None }, action });
     }
 
     pub(super) fn register(&mut self, name: &str, device: &str, kind: Kind) {
@@ -175,7 +178,7 @@ impl World {
             let users = members.iter().map(|name| user(name)).collect();
             let (actor, action) =
                 (Actor::Backend { user: None }, group(GroupAction::Invite { users }));
-            self.apply::<Chat>(&chat::ChatCommand { actor, action });
+            self.apply::<Chat>(&model::ChatCommand { actor, action });
         }
     }
 

@@ -1,7 +1,10 @@
 //! The holder's verdicts on chat messages that have stayed unread.
 
 use proto::{store::View, time::LogTime};
-use state_chat_services::sms::last_resort::{self, Unread, Verdict};
+use state_chat::sms::{
+    last_resort,
+    last_resort::{Unread, Verdict},
+};
 
 use super::Now;
 use crate::sms::{draft::Draft, setup::Setup};
@@ -29,7 +32,7 @@ pub(super) fn judge(
 
 fn verdict(rows: &dyn View, now: Now, setup: &Setup, unread: &Unread) -> Option<Verdict> {
     let number = setup.keys.open_number(&unread.phone_to_remind(rows, now.log)?.sealed)?;
-    if crate::push::is_quiet(&state_chat_services::push::settings(rows, &unread.user), now.wall) {
+    if crate::push::is_quiet(&state_chat::push::settings(rows, &unread.user), now.wall) {
         return Some(Verdict::Later);
     }
     let message = Draft::last_resort(rows).address(setup, &number, now.wall).ok()?;

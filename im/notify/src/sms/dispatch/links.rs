@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use platform_runtime::spawn;
-use state_chat_services::sms::{AttemptId, Delivery, Receipt, Report, carriers};
+use state_chat::sms::{AttemptId, Delivery, Receipt, Report, carriers};
 use tokio::task::JoinSet;
 
 use super::{

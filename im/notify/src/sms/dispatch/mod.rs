@@ -16,7 +16,7 @@ use cluster_log::{
     jobs::{Attempt, AttemptEnd, Worker},
 };
 use proto::{error::NodeError, time::LogTime};
-use state_chat_services::sms::{Dispatch, Output, Sms as Domain, SmsCommand, SmsEvent, Status};
+use state_chat::sms::{Dispatch, Output, Sms as Domain, SmsCommand, SmsEvent, Status};
 use tokio::time::{MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
 

@@ -9,7 +9,7 @@ use std::{
 };
 
 use proto::{store::View, time::LogTime};
-use state_chat_services::sms::{
+use state_chat::sms::{
     AttemptId, Cause, Claim, Decision, Fallback, Kind, Message, carriers, messages, queue,
 };
 
@@ -216,7 +216,7 @@ mod tests {
         time::LogTime,
     };
     use serde_json::json;
-    use state_chat_services::sms::{
+    use state_chat::sms::{
         Category, Cause, Decision, Kind, MessageId, Sms, SmsCommand, queue::Batch,
     };
     use state_machine::Machine;

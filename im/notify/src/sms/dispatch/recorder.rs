@@ -1,7 +1,7 @@
 //! Reports on their way to the log, in batches.
 
 use cluster_log::LogClient;
-use state_chat_services::sms::{Report, Sms, SmsCommand};
+use state_chat::sms::{Report, Sms, SmsCommand};
 use tokio::sync::mpsc;
 
 use crate::carriers::Ack;

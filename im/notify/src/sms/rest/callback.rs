@@ -12,7 +12,7 @@ use cluster_http::{
 };
 use platform_http::protojson::{ProtoJson, pb};
 use proto::error::{ErrorCode, NodeError};
-use state_chat_services::sms::SmsCommand;
+use state_chat::sms::SmsCommand;
 
 use crate::{
     carriers::{CallbackError, CallbackRequest, Protocol, Report},

@@ -11,9 +11,9 @@ use im_server::rest::ChatCaller;
 use platform_http::protojson::{ProtoJson, pb};
 use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, Serialize};
-use state_chat_services::sms::{
-    Category, Channel, Kind, SmsCommand,
-    catalog::{self, Catalog, Edit, Entry, Review, Spec, Usage},
+use state_chat::sms::{
+    Category, Channel, Kind, SmsCommand, catalog,
+    catalog::{Catalog, Edit, Entry, Review, Spec, Usage},
 };
 
 use super::{Answer, check_length, name, named, read_channel, read_language, write_channel};

@@ -19,15 +19,18 @@ use im_server::{Mint, rest::ChatCaller, review};
 use platform_http::protojson::{ProtoJson, pb};
 use proto::{
     error::{ErrorCode, NodeError},
-    im::{DeviceId, UserId, limit::NAME_BYTES_MAX},
+    im::{DeviceId, UserId},
     store::View,
     time::LogTime,
 };
-use state_chat_services::sms::{
-    Channel, Output, SmsCommand,
-    calls::CodeCall,
-    codes::{CodeRequest, LogIn, Proof, Purpose, SignUp},
-    phones,
+use state_chat::{
+    model::limit::NAME_BYTES_MAX,
+    sms::{
+        Channel, Output, SmsCommand,
+        calls::CodeCall,
+        codes::{CodeRequest, LogIn, Proof, Purpose, SignUp},
+        phones,
+    },
 };
 
 use super::{

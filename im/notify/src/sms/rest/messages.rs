@@ -16,7 +16,7 @@ use proto::{
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-use state_chat_services::sms::{
+use state_chat::sms::{
     Attempt, Category, Digest, Kind, Message, MessageId, Output, SmsCommand, Status, calls,
     messages,
     queue::{BATCH_MAX, Batch},

@@ -17,7 +17,7 @@ use serde::{
     Serialize,
     de::{DeserializeOwned, IntoDeserializer as _, value},
 };
-use state_chat_services::sms::Channel;
+use state_chat::sms::Channel;
 
 use crate::sms::{Sms, language, number::PhoneNumber, setup::Setup, telemetry};
 

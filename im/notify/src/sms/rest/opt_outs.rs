@@ -10,10 +10,7 @@ use cluster_http::{
 use im_server::rest::ChatCaller;
 use platform_http::protojson::{ProtoJson, pb};
 use proto::error::ErrorCode;
-use state_chat_services::sms::{
-    SmsCommand,
-    opt_outs::{self, OptOut},
-};
+use state_chat::sms::{SmsCommand, opt_outs, opt_outs::OptOut};
 
 use super::{Answer, limit, masked, name, number, number_in, parameter};
 use crate::sms::{Sms, setup::Setup, stored_number};

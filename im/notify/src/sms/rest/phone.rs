@@ -8,10 +8,11 @@ use cluster_http::{
 use im_server::rest::ChatCaller;
 use platform_http::protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, im::UserId};
-use state_chat_services::sms::{
+use state_chat::sms::{
     Digest, SmsCommand,
     codes::{Proof, Purpose},
-    phones::{self, Authority, Binding, Phone},
+    phones,
+    phones::{Authority, Binding, Phone},
 };
 
 use super::{Answer, codes::typed_code, masked, number};

@@ -9,10 +9,11 @@ use im_server::rest::ChatCaller;
 use jiff::{civil::Date, tz::TimeZone};
 use platform_http::protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, store::View, time::LogTime};
-use state_chat_services::sms::{
-    Dispatch,
-    carriers::{self, Link},
-    counters::{self, Day, Row},
+use state_chat::sms::{
+    Dispatch, carriers,
+    carriers::Link,
+    counters,
+    counters::{Day, Row},
     queue,
 };
 

@@ -17,8 +17,10 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use platform_files::RangeRequest;
 use platform_formats::MediaType;
 use proto::error::ErrorCode;
-use state_chat_effects::files::{self, File, Stage, Variant};
-use state_chat_services::exports;
+use state_chat::{
+    exports, files,
+    files::{File, Stage, Variant},
+};
 use state_cluster::objects;
 
 use super::Api;

@@ -3,11 +3,10 @@
 use im_core::requests::output;
 use platform_formats::{Kind, MediaType};
 use platform_http::protojson::pb;
-use proto::im::{
-    Content,
-    message::{self, Preview},
+use state_chat::{
+    files::{Address, File, Part, Stored, Thumbnail, Usage, Variant},
+    model::{Content, message, message::Preview},
 };
-use state_chat_effects::files::{Address, File, Part, Stored, Thumbnail, Usage, Variant};
 
 use super::Api;
 use crate::{files::Limits, rest::ChatCaller};

@@ -11,7 +11,7 @@ use std::{ops::Deref, sync::Arc};
 use axum::extract::FromRef;
 use cluster_http::{Error, rest::Endpoints};
 use proto::error::{ErrorCode, NodeError};
-use state_chat_effects::files::{File, FileId};
+use state_chat::files::{File, FileId};
 
 use crate::{Chat, files::service::Service, rest::ChatCaller};
 

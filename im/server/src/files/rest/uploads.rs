@@ -15,7 +15,7 @@ use cluster_store::peer_protocol::{
 };
 use platform_files::tus::{self, Chunk, Creation};
 use proto::error::ErrorCode;
-use state_chat_effects::files::{FileCommand, FileId};
+use state_chat::files::{FileCommand, FileId};
 
 use super::{Api, file_id, is_in_charge, require_owner};
 use crate::{

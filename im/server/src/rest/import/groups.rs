@@ -4,13 +4,13 @@ use cluster_http::Error;
 use im_core::requests::{self, time};
 use platform_http::protojson::pb;
 use proto::{
-    im::{
-        command::{ChatAction, NewChannel, NewGroup, OldChannel, OldGroup},
-        group::{Announcement, GroupInfo},
-        id::{ClientKey, UserId},
-        limit::IMPORT_MAX,
-    },
+    im::id::{ClientKey, UserId},
     time::LogTime,
+};
+use state_chat::model::{
+    command::{ChatAction, NewChannel, NewGroup, OldChannel, OldGroup},
+    group::{Announcement, GroupInfo},
+    limit::IMPORT_MAX,
 };
 
 use super::{ImportBody, Importer, Row, Rows, import_rows, with_ignored};

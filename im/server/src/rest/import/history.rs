@@ -11,12 +11,14 @@ use im_core::wire::pb;
 use proto::{
     im::{
         ConversationId,
-        command::{ChatAction, HistoryRow},
-        event::ImportResult,
         id::{ClientKey, Sequence},
-        limit::IMPORT_EXTRAS_MAX,
     },
     time::LogTime,
+};
+use state_chat::model::{
+    command::{ChatAction, HistoryRow},
+    event::ImportResult,
+    limit::IMPORT_EXTRAS_MAX,
 };
 
 use super::{
@@ -232,12 +234,11 @@ mod tests {
     use proto::{
         im::{
             Reject,
-            command::HistoryRow,
-            event::ImportResult,
             id::{ClientKey, Sequence},
         },
         time::LogTime,
     };
+    use state_chat::model::{command::HistoryRow, event::ImportResult};
 
     use super::{Progress, Reference, Remark};
 

@@ -1,10 +1,8 @@
 //! Where the commands of an import go: into the log, or for a dry run into memory.
 
 use cluster_http::{Error, Reach};
-use proto::{
-    im::{ChatAction, ChatCommand, ChatReply, event::ImportResult},
-    store::Batch,
-};
+use proto::store::Batch;
+use state_chat::model::{ChatAction, ChatCommand, ChatReply, event::ImportResult};
 
 use crate::{Chat, applications::require_all, rest::ChatCaller};
 

@@ -5,16 +5,13 @@ use im_core::{
     requests::{self, time},
     wire::{normalise, pb},
 };
-use proto::{
-    im::{
-        ClientKey,
-        command::{HistoryRow, ImportedMessage, MessageExtras},
-        limit::IMPORT_EXTRAS_MAX,
-        message::Edit,
-    },
-    time::LogTime,
-};
+use proto::{im::ClientKey, time::LogTime};
 use serde_json::{Map, Value};
+use state_chat::model::{
+    command::{HistoryRow, ImportedMessage, MessageExtras},
+    limit::IMPORT_EXTRAS_MAX,
+    message::Edit,
+};
 
 use super::Row;
 

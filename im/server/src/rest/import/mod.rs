@@ -17,15 +17,17 @@ use im_core::requests::{self, output::member_failed, time};
 use platform_http::protojson::{ProtoJson, normalise::IgnoredKeys, pb};
 use proto::{
     error::ErrorCode,
-    im::{
-        command::{ChatAction, GroupAction, NewFriendship, NewMember},
-        event::ImportResult,
-        id::GroupId,
-    },
+    im::{NewMember, id::GroupId},
     level::Rule,
     time::LogTime,
 };
-use state_chat::ChatRows;
+use state_chat::{
+    ChatRows,
+    model::{
+        command::{ChatAction, GroupAction, NewFriendship},
+        event::ImportResult,
+    },
+};
 
 use self::{groups::import_groups, rows::Row};
 pub(super) use self::{

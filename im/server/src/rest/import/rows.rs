@@ -7,9 +7,9 @@ use platform_http::protojson::{
     normalise::{self, IgnoredKeys, Transport},
     pb,
 };
-use proto::im::limit::IMPORT_MAX;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
+use state_chat::model::limit::IMPORT_MAX;
 
 use crate::rest::ChatCaller;
 

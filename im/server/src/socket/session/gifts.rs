@@ -6,7 +6,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     im::LiveChatId,
 };
-use state_chat_services::envelopes::EnvelopeId;
+use state_chat::envelopes::EnvelopeId;
 
 use super::{
     ChatConnection, ServerBody,

@@ -11,11 +11,8 @@ use im_core::{
         pb::{client_frame::Body, server_frame::Body as ServerBody},
     },
 };
-use proto::{
-    error::ErrorCode,
-    im::{ChatAction, ChatCommand, Query, command::Actor},
-    time::LogTime,
-};
+use proto::{error::ErrorCode, time::LogTime};
+use state_chat::model::{ChatAction, ChatCommand, Query, command::Actor};
 
 use crate::{
     chat::{Chat, PendingReply},

@@ -79,10 +79,9 @@ async fn the_token_of_a_call_opens_its_live_chat_and_nothing_else() {
     let other = call(room, "bob", true);
     assert_eq!(refusal(&ada.ask(7, renew(other)).await), "MalformedRequest");
     assert!(
-        world
-            .changes()
-            .iter()
-            .all(|command| { matches!(command.action, proto::im::ChatAction::Live { .. }) })
+        world.changes().iter().all(|command| {
+            matches!(command.action, state_chat::model::ChatAction::Live { .. })
+        })
     );
 }
 

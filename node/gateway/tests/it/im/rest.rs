@@ -3,16 +3,16 @@
 use std::sync::Arc;
 
 use proto::{
-    im::{
-        Account, Answer, ChatReply, Credential, QueryKind, Reject,
-        account::AccountState,
-        command::{AccountAction, Actor, ChatAction},
-        query::Page,
-    },
+    im::{Account, Credential, Reject, account::AccountState},
     time::LogTime,
 };
 use reqwest::{Client, Method, Response, StatusCode};
 use serde_json::{Value, json};
+use state_chat::model::{
+    Answer, ChatReply, QueryKind,
+    command::{AccountAction, Actor, ChatAction},
+    query::Page,
+};
 
 use super::script::{Script, World, token};
 

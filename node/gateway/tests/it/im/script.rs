@@ -19,15 +19,17 @@ use platform_auth::{Keys, Token, secret::Secret};
 use proto::{
     id::NodeId,
     im::{
-        Answer, ChatCommand, ChatEvent, ChatReply, LiveChatAction, LiveChatId, LiveChatLease,
-        Query, QueryKind,
+        LiveChatAction, LiveChatId, LiveChatLease,
         account::AccountState,
-        command::ChatAction,
         id::{ConversationId, Sequence},
-        message::{Body as Held, Content, Message, MessageOptions},
-        query::Access,
     },
     time::LogTime,
+};
+use state_chat::model::{
+    Answer, ChatCommand, ChatEvent, ChatReply, Query, QueryKind,
+    command::ChatAction,
+    message::{Body as Held, Content, Message, MessageOptions},
+    query::Access,
 };
 use state_registry::DOMAINS;
 use tokio::{

@@ -8,12 +8,15 @@ use im_core::{
     wire::pb::{self, client_frame, server_frame::Body},
 };
 use proto::im::{
-    ChatEvent, Reject,
+    Reject,
     account::AccountState,
+    id::{SessionId, UserSeq},
+};
+use state_chat::model::{
+    ChatEvent,
     command::{Actor, ChatAction},
     conversation::Entity,
     event::SessionEnd,
-    id::{SessionId, UserSeq},
 };
 use tokio_tungstenite::{connect_async, tungstenite};
 

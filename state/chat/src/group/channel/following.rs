@@ -10,10 +10,7 @@ use alloc::{
 
 use proto::{
     im::{
-        ChatEvent, ConversationId, Entity, GroupId, Member, Reject, Role, Sequence, UserId,
-        event::GroupPart,
-        group::Channel,
-        limit::{GROUPS_MAX, IMPORT_MAX},
+        ConversationId, GroupId, Reject, Role, Sequence, UserId,
         reject::{LimitKind, Part},
     },
     level::Rule,
@@ -31,6 +28,12 @@ use crate::{
     group::{GroupContext, info, join, member},
     guard::last_stored_by,
     key,
+    model::{
+        ChatEvent, Entity, Member,
+        event::GroupPart,
+        group::Channel,
+        limit::{GROUPS_MAX, IMPORT_MAX},
+    },
     tx::Tx,
 };
 

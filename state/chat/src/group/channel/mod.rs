@@ -10,10 +10,7 @@ use alloc::collections::BTreeSet;
 
 use proto::{
     im::{
-        ChatReply, Group, GroupId, GroupKind, Reject, Role,
-        command::{ExtraRules, GroupAction, GroupRulesChange, NewChannel, NewGroup},
-        group::{Channel, GroupRules, JoinRule},
-        limit::{CHANNELS_MAX, EXPIRE_ROWS_MAX, PAGE_MAX},
+        GroupId, Reject, Role,
         reject::{LimitKind, Part},
     },
     level::Rule,
@@ -30,6 +27,12 @@ use crate::{
     check,
     community::{channels_of, community_of},
     key,
+    model::{
+        ChatReply, Group, GroupKind,
+        command::{ExtraRules, GroupAction, GroupRulesChange, NewChannel, NewGroup},
+        group::{Channel, GroupRules, JoinRule},
+        limit::{CHANNELS_MAX, EXPIRE_ROWS_MAX, PAGE_MAX},
+    },
     tx::Tx,
 };
 

@@ -5,10 +5,10 @@ use alloc::{
     vec::Vec,
 };
 
-use proto::im::{ConversationId, query::SearchResults};
+use proto::im::ConversationId;
 
 use super::{Matcher, MessagePlace, ResultPage, VisibleRange};
-use crate::key;
+use crate::{key, model::query::SearchResults};
 
 /// Candidates that the index is asked for at once.
 const CANDIDATES_MAX: usize = 1_000;

@@ -4,8 +4,10 @@ use alloc::{string::String, vec::Vec};
 
 use proto::{
     folding::{has_terms, searchable, terms_of, without_marks},
-    im::{Body, Content, Message, UserId, message::SystemMessage, query::Search},
+    im::UserId,
 };
+
+use crate::model::{Body, Content, Message, message::SystemMessage, query::Search};
 
 /// The words and the sender that a search asks for.
 #[derive(Debug)]

@@ -13,19 +13,21 @@ pub(crate) mod source;
 use alloc::{boxed::Box, vec, vec::Vec};
 
 use proto::{
-    im::{
-        Answer, Body, Content, ConversationId, Message, Reject, Sequence, UserId,
-        limit::{PAGE_MAX, SEARCH_BYTES_MAX, SEARCH_ROWS_MAX},
-        query::{Search, SearchCursor, SearchResults},
-        reject::Part,
-    },
+    im::{ConversationId, Reject, Sequence, UserId, reject::Part},
     store::View,
     time::LogTime,
 };
 
 use self::{indexed::SearchIndex, matcher::Matcher};
 use super::{Reader, conversation, history::VisibleRange};
-use crate::{ChatRows, check, community, key};
+use crate::{
+    ChatRows, check, community, key,
+    model::{
+        Answer, Body, Content, Message,
+        limit::{PAGE_MAX, SEARCH_BYTES_MAX, SEARCH_ROWS_MAX},
+        query::{Search, SearchCursor, SearchResults},
+    },
+};
 
 /// A longer text counts as several messages.
 const LONG_BYTES: usize = 1_024;

@@ -2,10 +2,13 @@
 
 use alloc::{collections::BTreeMap, vec::Vec};
 
-use proto::im::{ConversationId, Message, Sequence, query::SearchResults};
+use proto::im::{ConversationId, Sequence};
 
 use super::{MessagePlace, ResultPage, VisibleRange, cost};
-use crate::key;
+use crate::{
+    key,
+    model::{Message, query::SearchResults},
+};
 
 /// Most messages that are read from one conversation at once.
 const CHUNK_MAX: usize = 128;

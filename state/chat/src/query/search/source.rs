@@ -4,7 +4,7 @@ use alloc::{boxed::Box, vec::Vec};
 use core::ops::RangeInclusive;
 
 use proto::{
-    im::{ConversationId, Head, Message, Sequence},
+    im::{ConversationId, Sequence},
     store::{Batch, space},
     time::LogTime,
 };
@@ -12,6 +12,7 @@ use proto::{
 use crate::{
     ChatRows,
     key::{self, Rest, table},
+    model::{Head, Message},
     scan::Scan,
     tx,
 };

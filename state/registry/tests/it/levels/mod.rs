@@ -6,16 +6,14 @@ mod room_rows;
 use std::collections::{BTreeMap, BTreeSet};
 
 use proto::{
-    im,
     level::Level,
     room,
     store::{Batch, Memory, View as _},
     time::LogTime,
 };
 use serde::{Deserialize, Serialize};
-use state_machine::{
-    Applied, Domain, Machine, chat::Chat, egress::Egresses, ingress::Ingresses, rooms::Rooms,
-};
+use state_chat::{domain::Chat, model};
+use state_machine::{Applied, Domain, Machine, egress::Egresses, ingress::Ingresses, rooms::Rooms};
 use state_registry::DOMAINS;
 
 /// The number of variants that each enum of commands has at level 0.
@@ -125,15 +123,15 @@ fn variants(bytes: &[u8]) -> Vec<(&'static str, u8)> {
         Chat::TAG => {
             let outer = decode::<Chat>(bytes).action;
             let inner = match &outer {
-                im::ChatAction::Account { action, .. } => Some(("account", variant(action))),
-                im::ChatAction::Relation { action, .. } => Some(("relation", variant(action))),
-                im::ChatAction::FriendGroup(action) => Some(("friend group", variant(action))),
-                im::ChatAction::Group { action, .. } => Some(("group", variant(action))),
-                im::ChatAction::Message { action, .. } => Some(("message", variant(action))),
-                im::ChatAction::Conversation { action, .. } => {
+                model::ChatAction::Account { action, .. } => Some(("account", variant(action))),
+                model::ChatAction::Relation { action, .. } => Some(("relation", variant(action))),
+                model::ChatAction::FriendGroup(action) => Some(("friend group", variant(action))),
+                model::ChatAction::Group { action, .. } => Some(("group", variant(action))),
+                model::ChatAction::Message { action, .. } => Some(("message", variant(action))),
+                model::ChatAction::Conversation { action, .. } => {
                     Some(("conversation", variant(action)))
                 }
-                im::ChatAction::Live { action, .. } => Some(("live chat", variant(action))),
+                model::ChatAction::Live { action, .. } => Some(("live chat", variant(action))),
                 _ => None,
             };
             inner.into_iter().chain([("chat", variant(&outer))]).collect()

@@ -10,17 +10,19 @@ use core::time::Duration;
 use proto::{
     application::ApplicationState,
     id::NodeId,
-    im::{
-        AccountState, Actor, Answer, ChatAction, ChatCommand, Credential, Query, QueryKind, UserId,
-        account::ContactRules,
-        command::{AccountAction, Keep},
-        id::ClientKey,
-    },
+    im::{AccountState, Credential, UserId, account::ContactRules, id::ClientKey},
     ingress::{IngressAction, IngressCommand, IngressParticipant, Input},
     level::Level,
     room::command::{RevokedTokens, RoomAction},
     store::{Batch, Direction, Memory, ScanControl, View as _},
     time::LogTime,
+};
+use state_chat::{
+    domain::Chat,
+    model::{
+        Actor, Answer, ChatAction, ChatCommand, Query, QueryKind,
+        command::{AccountAction, Keep},
+    },
 };
 use state_cluster::{
     joins::{self, JoinCommand, Joins, Token, TokenDigest},
@@ -32,7 +34,6 @@ use state_machine::{
     api_key_table::{NodeKeys, Vault},
     api_keys::{ApiKeyCommand, ApiKeys, NewKey},
     applications::{ApplicationChange, ApplicationCommand, Applications},
-    chat::{self, Chat},
     ingress::Ingresses,
     restore,
     testing::Replica,
@@ -185,7 +186,8 @@ fn accounts_stay_disabled_and_keep_their_new_passwords() {
     });
 
     let ask = |kind| state_chat::query(&rows, RESTORED_AT, &Query { viewer: None, kind }).unwrap();
-    let accounts = names.map(|name| chat::account(&rows, &user(name)).unwrap());
+    let accounts =
+        names.map(|name| state_machine::chat_table::account(&rows, &user(name)).unwrap());
     let is_disabled = accounts.map(|account| account.state == AccountState::Disabled);
     assert_eq!(is_disabled, [true, true, false, false]);
     let credential = ask(QueryKind::Credential(user("phished")));

@@ -1,21 +1,23 @@
 //! What users have lost in groups, towards each other, and on their devices.
 
 use proto::{
-    im::{
-        Actor, ChatAction, ChatCommand, ClientKey, ConversationId, GroupKind, Member, Platform,
-        Role, SessionId,
-        account::RefreshHash,
+    im::{ClientKey, ConversationId, Platform, Role, SessionId, account::RefreshHash},
+    level::Level,
+    store::{Batch, Memory},
+    time::LogTime,
+};
+use state_chat::{
+    ChatRows,
+    domain::Chat,
+    model::{
+        Actor, ChatAction, ChatCommand, GroupKind, Member,
         command::{
             AccountAction, GroupAction, GroupChange, Login, NewChannel, NewGroup, RelationAction,
         },
         group::GroupInfo,
     },
-    level::Level,
-    store::{Batch, Memory},
-    time::LogTime,
 };
-use state_chat::ChatRows;
-use state_machine::{chat::Chat, restore, testing::Replica};
+use state_machine::{restore, testing::Replica};
 use state_registry::DOMAINS;
 
 use super::{RESTORED_AT, on_account, restored, restored_in_full, user, with_accounts};

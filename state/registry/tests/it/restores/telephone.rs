@@ -1,8 +1,8 @@
 //! Passwords of trunks, PINs of rules, and the phone numbers of accounts.
 
-use state_chat_services::sms::{
-    Digest, Sms, SmsCommand, opt_outs,
-    phones::{self, Authority, Binding, NewPhone},
+use state_chat::sms::{
+    Digest, Sms, SmsCommand, opt_outs, phones,
+    phones::{Authority, Binding, NewPhone},
 };
 use state_machine::testing::Replica;
 use state_registry::DOMAINS;
