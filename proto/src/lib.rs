@@ -17,7 +17,8 @@
 //! streams; [`ingress`] streams that come into rooms; [`store`] ordered rows and their changes;
 //! [`recorded_file`] recordings and screenshots; [`lease`] leases of jobs; [`level`] feature
 //! levels; [`cluster`] whose data something is; [`error`] stable codes; [`backoff`] delays of
-//! retries; [`application`] who owns a name; [`link_keys`] what signs URLs.
+//! retries; [`application`] who owns a name; [`link_keys`] what signs URLs; [`folding`] how
+//! search compares texts; [`bits`] a reader for the headers of codecs; [`utc`] dates as text.
 #![no_std]
 extern crate alloc;
 

@@ -1,13 +1,17 @@
-//! HTTP without the replicated state: errors, limits, and routes that describe themselves.
+//! HTTP without the replicated state: errors, limits, bodies, routes that describe themselves, and
+//! sign-in by password or OpenID Connect.
 //!
-//! `cluster-http` adds authentication and the log, and re-exports all of this. A crate that needs
-//! neither uses this one, so that an edit of `state-machine` does not recompile it.
+//! `cluster-http` adds authentication and the log, and re-exports what routes need of this crate. A
+//! crate that needs neither uses this one, so that an edit of `state-machine` does not recompile
+//! it.
 //!
-//! Codemap: [`endpoint`] how a route is declared; [`error`] errors in each protocol's form;
-//! [`rest`] the routes of a service, and the reading of requests; [`json`] lenient reading;
-//! [`rate_limit`]; [`idempotency`] cached responses; [`client_address`]; [`path_prefix`] serving
-//! under a path; [`handoff`] connections from other listeners; [`files`] hot files;
-//! [`LowerRole`] whose answers hold no secrets.
+//! Codemap: [`endpoint`] how a route is declared; [`error`] errors in each protocol's form, with
+//! their `status` and `field_error`; [`rest`] the routes of a service, and the reading of requests;
+//! [`body`] reading with a size limit; [`json`] lenient reading; [`protojson`] the JSON of protobuf
+//! messages; [`rate_limit`]; [`idempotency`] cached responses; [`client_address`]; [`path_prefix`]
+//! serving under a path; [`handoff`] connections from other listeners; [`files`] hot files;
+//! [`password`] hashes and their checks; [`oidc`] sign-in at an OpenID provider; [`LowerRole`]
+//! whose answers hold no secrets; [`Clock`] the time that handlers see.
 
 pub mod body;
 pub mod client_address;

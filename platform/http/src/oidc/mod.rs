@@ -6,7 +6,7 @@
 //! metadata and keys are fetched for each sign-in, which is rare, so they are never stale.
 //!
 //! Codemap: `provider` the requests; `ticket` what binds their answers to one sign-in; `claims`
-//! what is believed of them. What a person may do is for the users of this crate to decide.
+//! what is believed of them. What a person may do is for the caller to decide.
 
 mod claims;
 mod provider;

@@ -81,7 +81,7 @@ pub fn open(path: &Path) -> io::Result<File> {
 }
 
 /// Keeps a file readable for as long as it is open, even if it is removed meanwhile. Every reader
-/// of a file that this crate may remove must call it.
+/// of a file that this module may remove must call it.
 pub fn keep_whole(file: &File) {
     // A file that cannot be locked is not shortened either.
     let _has_no_locks = file.lock_shared();

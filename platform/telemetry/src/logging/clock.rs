@@ -1,4 +1,4 @@
-//! This crate's only access to a clock.
+//! The log's only access to a clock.
 
 use std::time::Instant;
 
