@@ -8,13 +8,10 @@
 //! Codemap: `assignment` which egresses run here; `task` one egress from start to end;
 //! `worker_link` messages to a mixer process or a `passthrough`, which forwards tracks unchanged;
 //! `images` logos and backgrounds; `pushes` push targets; `recording`; `scene` the tracks that an
-//! egress takes; `rehearsal` when it goes on air in a show; `image_export` screenshots for a
-//! bucket, and `live_segments` segments.
+//! egress takes; `rehearsal` when it goes on air in a show.
 
 mod assignment;
-mod image_export;
 mod images;
-mod live_segments;
 mod passthrough;
 mod pushes;
 mod recording;

@@ -16,8 +16,12 @@ use proto::{
 };
 use tokio_util::sync::DropGuard;
 
-use super::{EgressContext, image_export::ImageUploads, live_segments::SegmentUploader};
-use crate::{mint::random_suffix, path_check::PathCheck};
+use super::EgressContext;
+use crate::{
+    mint::random_suffix,
+    path_check::PathCheck,
+    recording::export::{ImageUploads, SegmentUploader},
+};
 
 /// The recording of an egress.
 pub(super) struct EgressRecording {
@@ -43,7 +47,12 @@ impl EgressRecording {
             running: None,
             thumbnails: Thumbnails::default(),
             uploads: ImageUploads::start(&path_check, egress, &context.buckets, &context.reports),
-            live_segments: SegmentUploader::start(&path_check, context, egress),
+            live_segments: SegmentUploader::start(
+                &path_check,
+                egress,
+                &context.buckets,
+                &context.recordings,
+            ),
         }
     }
 

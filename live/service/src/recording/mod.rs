@@ -1,18 +1,20 @@
-//! Recordings on request, joins of recordings, and reports of finished files.
+//! The cluster's side of the recording pipeline, whose model is in [`live_origin::record`].
 //!
-//! Codemap: `spec` how a stream is recorded; `jobs` recordings on request; `thumbnails` their
-//! screenshots; `joins`; `catalog` the files of all nodes; `http` the endpoints; `reports` webhooks
-//! and egress reports; `public_address` the URLs of files; `mp3` exports in that format;
-//! `playlists` those of exported segments; `stills` the screenshots that viewers ask for;
-//! `automatic` the jobs of recordings without a request; `timed` recordings for a span of time.
+//! Codemap, by stage:
+//! - Recorder: `spec` how a stream is recorded; `jobs` recordings on request; `automatic` the jobs
+//!   of recordings without a request; `timed` recordings for a span of time; `thumbnails` their
+//!   screenshots; `stills` the screenshots that viewers ask for.
+//! - Catalog: `catalog` the files of all nodes; `reports` webhooks and egress reports;
+//!   `public_address` the URLs of files; `http` the endpoints.
+//! - Export: `export` the files, segments and images of an egress; `joins` joined recordings.
 
 mod automatic;
 mod catalog;
+pub(crate) mod export;
 mod http;
 mod jobs;
 mod joins;
-mod mp3;
-pub(crate) mod playlists;
+
 mod public_address;
 mod reports;
 mod spec;

@@ -1,6 +1,6 @@
 //! The catalog as the folder of recordings uses it: finished files go in, and any file is read.
 
-use std::{fs::File, io, ops::Range, sync::Arc};
+use std::{fs::File, io, ops::Range, path::Path, sync::Arc};
 
 use aws_lc_rs::digest::{SHA256, digest};
 use cluster_store::Redundancy;
@@ -11,7 +11,12 @@ use live_origin::record::{
 };
 use platform_files::disk;
 use platform_runtime::spawn;
-use proto::{recorded_file::RecordedFile, store::View, time::LogTime};
+use proto::{
+    egress::Egress,
+    recorded_file::{RecordedFile, is_name_byte},
+    store::View,
+    time::LogTime,
+};
 use rooms_webhooks::WebhookKind;
 use state_cluster::objects;
 use state_streams::{
@@ -23,6 +28,9 @@ use state_streams::{
 
 use super::{ClusterCatalog, io_error, peers::Request};
 use crate::{mint, withholding::withholds_recordings};
+
+/// A name in the catalog takes at most this many characters from the end of an export's key.
+const NAME_CHARS_MAX: usize = 200;
 
 type Answer<'a, T> = BoxFuture<'a, io::Result<T>>;
 
@@ -154,11 +162,30 @@ impl Catalog for ClusterCatalog {
 }
 
 impl ClusterCatalog {
-    pub(super) async fn add_file(
+    /// Lists an egress's exported file among the recordings, and returns its name there.
+    pub(crate) async fn add_export(
         &self,
-        queued: QueuedFile,
-        redundancy: Redundancy,
+        egress: &Egress,
+        path: &Path,
+        file: &RecordedFile,
     ) -> io::Result<String> {
+        // Another attempt finds the file by this id. Without a source it is no piece.
+        let id = derived_id(&file.name, egress.id.as_str());
+        let room = egress.room.as_str();
+        let name = flat_name(&file.name);
+        let name = self.log.state().applications.file_names(room, &name, room);
+        let queued = QueuedFile {
+            path: path.to_owned(),
+            file: RecordedFile { name, ..file.clone() },
+            finished_at: self.log.now(),
+            label: Some(Label { id, is_joined: true, ..Label::default() }),
+            is_uploaded: false,
+        };
+        // The pieces, which have their copies, are deleted next.
+        self.add_file(queued, Redundancy::Required).await
+    }
+
+    async fn add_file(&self, queued: QueuedFile, redundancy: Redundancy) -> io::Result<String> {
         let QueuedFile { path, file, finished_at, label, is_uploaded } = queued;
         let blob = self.blobs.store(&path, redundancy).await.map_err(io_error)?;
 
@@ -240,8 +267,16 @@ fn stored(rows: &dyn View, entry: CatalogEntry) -> StoredFile {
     StoredFile { id, file, blob, is_lost, is_uploaded }
 }
 
+/// A key as a name of the catalog, which has neither folders nor hidden files.
+fn flat_name(key: &str) -> String {
+    let plain = |c: char| if u8::try_from(c).is_ok_and(is_name_byte) { c } else { '_' };
+    let skipped = key.chars().count().saturating_sub(NAME_CHARS_MAX);
+    let name: String = key.chars().skip(skipped).map(plain).collect();
+    if name.starts_with('.') { format!("_{name}") } else { name }
+}
+
 /// The id of a file without a label. The same file is listed once, however often it is delivered.
-pub(super) fn derived_id(name: &str, sha256: &str) -> u64 {
+fn derived_id(name: &str, sha256: &str) -> u64 {
     let sum = digest(&SHA256, format!("{name} {sha256}").as_bytes());
     sum.as_ref().first_chunk().copied().map_or(0, u64::from_be_bytes)
 }

@@ -4,9 +4,8 @@
 //! Codemap: `files` adding and reading finished files; `growing` the files that this node writes,
 //! and the sending of their fragments; `mirrors` the fragments of other nodes; `recovery` what
 //! becomes of those when their writer is gone; `peers` requests between nodes; `uploads` S3;
-//! `retention`; `exports` the files and segments that the request of an egress asks for.
+//! `retention`.
 
-mod exports;
 mod files;
 mod growing;
 mod mirrors;
@@ -23,7 +22,9 @@ use cluster_store::{BlobStore, Store, peer_protocol::Peers};
 use live_origin::record::Recordings;
 use platform_runtime::spawn;
 use proto::{
+    egress::Egress,
     error::{ErrorCode, NodeError},
+    recorded_file::RecordingSource,
     store::View,
 };
 use rooms_webhooks::Webhooks;
@@ -36,11 +37,11 @@ use super::PublicAddress;
 
 /// The catalog, on one node.
 pub(crate) struct ClusterCatalog {
-    log: LogClient,
+    pub(super) log: LogClient,
     store: Store,
-    blobs: BlobStore,
+    pub(super) blobs: BlobStore,
     webhooks: Webhooks,
-    address: Arc<PublicAddress>,
+    pub(super) address: Arc<PublicAddress>,
     has_bucket: bool,
     /// For reads of growing files.
     readers: Peers,
@@ -95,6 +96,13 @@ impl ClusterCatalog {
         self.stopping.cancel();
     }
 
+    /// Whether the files of a source are pieces of an export, which is yet to replace them.
+    fn awaits_export(&self, source: &RecordingSource) -> bool {
+        let state = self.log.state();
+        let egress = source.egress.as_ref().and_then(|id| state.egresses.egress(id));
+        egress.is_some_and(Egress::awaits_export)
+    }
+
     async fn submit(&self, command: &RecordingCommand) -> io::Result<Outcome> {
         let submitted = self.log.submit::<recordings::Recordings>(command).await;
         submitted.map_err(|error| io_error(error.into()))
@@ -126,7 +134,7 @@ impl fmt::Debug for ClusterCatalog {
 }
 
 /// Keeps the error's code for the client.
-fn io_error(error: NodeError) -> io::Error {
+pub(super) fn io_error(error: NodeError) -> io::Error {
     let kind = match error.code {
         ErrorCode::FileNotFound => io::ErrorKind::NotFound,
         ErrorCode::StorageFull => io::ErrorKind::StorageFull,

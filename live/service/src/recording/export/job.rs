@@ -11,11 +11,10 @@ use std::{
 };
 
 use cluster_log::jobs::{Attempt, AttemptEnd, Runner, Worker};
-use cluster_store::Redundancy;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use live_core::record::SegmentPlaylist;
 use live_origin::record::{
-    Catalog as _, Label, QueuedFile,
+    Catalog as _,
     export::{self, Piece},
 };
 use platform_files::{Bucket, Creation};
@@ -28,7 +27,7 @@ use proto::{
         outputs::FILES_MAX,
     },
     id::EgressId,
-    recorded_file::{RecordedFile, RecordingSource, is_name_byte},
+    recorded_file::RecordedFile,
     time::LogTime,
 };
 use state_machine::{
@@ -38,19 +37,17 @@ use state_machine::{
 use state_streams::recordings::{RecordingCommand, Recordings};
 use tokio::sync::Semaphore;
 
-use super::{ClusterCatalog, files::derived_id, io_error};
+use super::{mp3, segments};
 use crate::{
     buckets::Buckets,
     path_check::PathCheck,
-    recording::{mp3, playlists},
+    recording::catalog::{ClusterCatalog, io_error},
 };
 
 /// Exports that one node makes at once. It is work for its disk and its line.
 const EXPORTS_MAX: usize = 4;
 /// Segments of one export that are uploaded at once.
 const SEGMENT_UPLOADS_MAX: usize = 4;
-/// A name in the catalog takes so many characters from the end of a key.
-const NAME_CHARS_MAX: usize = 200;
 
 /// Why an attempt failed.
 enum Failure {
@@ -97,13 +94,6 @@ impl ClusterCatalog {
         let worker =
             ExportWorker { catalog: Arc::clone(self), buckets: buckets.clone(), mixer, slots };
         Runner::start(&self.log, Arc::new(worker))
-    }
-
-    /// Whether the files of a source are pieces of an export, which is yet to replace them.
-    pub(super) fn awaits_export(&self, source: &RecordingSource) -> bool {
-        let state = self.log.state();
-        let egress = source.egress.as_ref().and_then(|id| state.egresses.egress(id));
-        egress.is_some_and(Egress::awaits_export)
     }
 }
 
@@ -185,8 +175,8 @@ impl ExportWorker {
     async fn end_playlists(&self, egress: &Egress) -> io::Result<()> {
         let Some(export) = &egress.spec.exports.segments else { return Ok(()) };
         let bucket = self.bucket(&export.bucket)?;
-        match playlists::read_growing(bucket, export, &egress.id).await? {
-            Some(playlist) => playlists::store_finished(bucket, export, &playlist).await,
+        match segments::read_growing(bucket, export, &egress.id).await? {
+            Some(playlist) => segments::store_finished(bucket, export, &playlist).await,
             None => Ok(()),
         }
     }
@@ -255,7 +245,7 @@ impl ExportWorker {
             file.name = self.upload_file(egress, export, bucket, made).await?;
             file.location = self.bucket(bucket)?.location(&file.name);
         } else {
-            file.name = self.add_to_catalog(egress, &scratch.0, &file).await?;
+            file.name = self.catalog.add_export(egress, &scratch.0, &file).await?;
             file.location = self.catalog.address.of_recording(&file.name);
         }
         Ok(file.to_egress_file(false))
@@ -319,29 +309,6 @@ impl ExportWorker {
         made.put(store, &key).await.map(|()| key)
     }
 
-    /// Lists a file among the recordings, and returns its name there.
-    async fn add_to_catalog(
-        &self,
-        egress: &Egress,
-        path: &Path,
-        file: &RecordedFile,
-    ) -> io::Result<String> {
-        // Another attempt finds the file by this id. Without a source it is no piece.
-        let id = derived_id(&file.name, egress.id.as_str());
-        let room = egress.room.as_str();
-        let name = flat_name(&file.name);
-        let name = self.catalog.log.state().applications.file_names(room, &name, room);
-        let queued = QueuedFile {
-            path: path.to_owned(),
-            file: RecordedFile { name, ..file.clone() },
-            finished_at: self.catalog.log.now(),
-            label: Some(Label { id, is_joined: true, ..Label::default() }),
-            is_uploaded: false,
-        };
-        // The pieces, which have their copies, are deleted next.
-        self.catalog.add_file(queued, Redundancy::Required).await
-    }
-
     /// Uploads the segments and then their playlists, and returns the whole one with their number.
     async fn export_segments(
         &self,
@@ -377,7 +344,7 @@ impl ExportWorker {
         });
         let uploads: Vec<_> = uploads.collect();
         stream::iter(uploads).buffer_unordered(SEGMENT_UPLOADS_MAX).try_collect::<()>().await?;
-        playlists::store_finished(bucket, export, &playlist).await?;
+        segments::store_finished(bucket, export, &playlist).await?;
 
         let file = egress::File {
             name: export.playlist.clone(),
@@ -454,12 +421,4 @@ async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {
     spawn::blocking(work).await?
-}
-
-/// A key as a name of the catalog, which has neither folders nor hidden files.
-fn flat_name(key: &str) -> String {
-    let plain = |c: char| if u8::try_from(c).is_ok_and(is_name_byte) { c } else { '_' };
-    let skipped = key.chars().count().saturating_sub(NAME_CHARS_MAX);
-    let name: String = key.chars().skip(skipped).map(plain).collect();
-    if name.starts_with('.') { format!("_{name}") } else { name }
 }

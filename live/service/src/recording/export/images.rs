@@ -22,7 +22,7 @@ use crate::{buckets::Buckets, path_check::PathCheck, reporter::Reporter};
 const WAITING_MAX: usize = 8;
 
 /// Uploads images until it is finished.
-pub(super) struct ImageUploads {
+pub(crate) struct ImageUploads {
     queue: mpsc::Sender<(u64, LogTime, Bytes)>,
     next_index: u64,
     uploader: JoinHandle<Thumbnails>,
@@ -41,7 +41,7 @@ struct Uploader {
 
 impl ImageUploads {
     /// Starts them, if the egress exports images.
-    pub(super) fn start(
+    pub(crate) fn start(
         path_check: &PathCheck,
         egress: &Egress,
         buckets: &Buckets,
@@ -70,7 +70,7 @@ impl ImageUploads {
     }
 
     /// Queues an image that was taken at a time.
-    pub(super) fn push(&mut self, at: LogTime, jpeg: Bytes) {
+    pub(crate) fn push(&mut self, at: LogTime, jpeg: Bytes) {
         if self.queue.try_send((self.next_index, at, jpeg)).is_err() {
             metrics::counter!("stoa_recording_upload_failures_total").increment(1);
         }
@@ -78,7 +78,7 @@ impl ImageUploads {
     }
 
     /// Waits for the images in the queue, and returns those that are in the bucket.
-    pub(super) async fn finish(self) -> Thumbnails {
+    pub(crate) async fn finish(self) -> Thumbnails {
         drop(self.queue);
         self.uploader.await.unwrap_or_default()
     }

@@ -7,7 +7,7 @@
 use std::{io, ops::Range, path::PathBuf, sync::Arc, time::Duration};
 
 use live_core::record::{PARTIAL_SUFFIX, SegmentPlaylist, VodSegmentIndex};
-use live_origin::record::export::Piece;
+use live_origin::record::{Recordings, export::Piece};
 use platform_files::Bucket;
 use platform_runtime::spawn;
 use proto::{
@@ -18,8 +18,8 @@ use proto::{
 use tokio::{fs, time::sleep};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use super::EgressContext;
-use crate::{path_check::PathCheck, recording::playlists};
+use super::segments;
+use crate::{buckets::Buckets, path_check::PathCheck};
 
 /// The recorder writes a fragment each second.
 const LOOK_EVERY: Duration = Duration::from_millis(500);
@@ -27,7 +27,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(500);
 const SEGMENTS_MAX: usize = 200_000;
 
 /// Uploads the segments of one egress.
-pub(super) struct SegmentUploader {
+pub(crate) struct SegmentUploader {
     egress: EgressId,
     export: SegmentExport,
     /// `None`: it is done, and `export` has the final paths.
@@ -60,17 +60,18 @@ struct FollowedPiece {
 
 impl SegmentUploader {
     /// Uploads until the guard is dropped, if the egress has segments and this node their bucket.
-    pub(super) fn start(
+    pub(crate) fn start(
         path_check: &PathCheck,
-        context: &EgressContext,
         egress: &Egress,
+        buckets: &Buckets,
+        recordings: &Recordings,
     ) -> Option<DropGuard> {
         let export = egress.spec.exports.segments.clone()?;
         let uploader = Self {
             egress: egress.id.clone(),
             path_check: Some(path_check.clone()),
-            bucket: context.buckets.get(&export.bucket)?.clone(),
-            folder: context.recordings.config().folder.clone(),
+            bucket: buckets.get(&export.bucket)?.clone(),
+            folder: recordings.config().folder.clone(),
             piece_prefix: piece_prefix(&egress.spec.recording.as_ref()?.names, &egress.id),
             may_resume: egress.state != EgressState::Starting,
             is_first_holder: egress.state == EgressState::Starting,
@@ -109,7 +110,7 @@ impl SegmentUploader {
             self.path_check = None;
         }
         if self.may_resume {
-            let stored = playlists::read_growing(&self.bucket, &self.export, &self.egress).await?;
+            let stored = segments::read_growing(&self.bucket, &self.export, &self.egress).await?;
             if let Some(stored) = stored {
                 self.playlist = stored;
             }
@@ -192,7 +193,7 @@ impl SegmentUploader {
         if self.listed == self.playlist.segments() {
             return Ok(());
         }
-        playlists::store_growing(&self.bucket, &self.export, &self.egress, &self.playlist).await?;
+        segments::store_growing(&self.bucket, &self.export, &self.egress, &self.playlist).await?;
         self.listed = self.playlist.segments();
         Ok(())
     }
