@@ -141,6 +141,17 @@ impl Tasks {
         Ok(self.show(&self.find(scope, id).await?))
     }
 
+    /// Waits for the end of a task, however long that takes.
+    ///
+    /// # Errors
+    /// The library has no such task any more.
+    pub async fn until_ended(&self, scope: &Scope, mut task: Task) -> Result<Task, Error> {
+        while !has_ended(task.state) {
+            task = self.wait(scope, &task.id, Duration::from_secs(20)).await?;
+        }
+        Ok(task)
+    }
+
     /// As [`Self::task`], once it has ended or `within` has passed.
     ///
     /// # Errors

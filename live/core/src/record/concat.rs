@@ -20,6 +20,7 @@ pub enum ConcatError {
 }
 
 /// Puts the fragments of several files behind each other. The head of the first is the head of all.
+/// Given one truncated file, whose fragments stay as they are, it tells how to finish that.
 #[derive(Debug)]
 pub struct Mp4Concat {
     first: FileHeader,
@@ -93,33 +94,14 @@ impl Mp4Concat {
             began_s: self.first.made_s,
         }
     }
-}
-
-/// Finishes a file whose recorder was stopped in the middle.
-#[derive(Debug)]
-pub struct Mp4Repair {
-    joiner: Mp4Concat,
-}
-
-impl Mp4Repair {
-    /// Begins with the file's head.
-    #[must_use]
-    pub const fn new(head: FileHeader) -> Self {
-        Self { joiner: Mp4Concat::new(head) }
-    }
-
-    /// A whole fragment was found. It stays as it is.
-    pub fn fragment(&mut self, moof: Moof, len: u64) {
-        self.joiner.fragment(moof, len);
-    }
 
     /// How to finish the file called `growing`, behind its last whole fragment. `None`: that is no
     /// growing file.
     #[must_use]
-    pub fn end(&self, growing: &str) -> Option<Finalization> {
-        let made_ms = self.joiner.first.made_s.saturating_mul(1_000);
-        let end_ms = made_ms.saturating_add(self.joiner.ends.as_ms());
-        let end_ms = end_ms.saturating_add(self.joiner.index.gaps.total_ms());
-        Some(self.joiner.end(name::finished(growing, end_ms)?))
+    pub fn end_truncated(&self, growing: &str) -> Option<Finalization> {
+        let made_ms = self.first.made_s.saturating_mul(1_000);
+        let end_ms = made_ms.saturating_add(self.ends.as_ms());
+        let end_ms = end_ms.saturating_add(self.index.gaps.total_ms());
+        Some(self.end(name::finished(growing, end_ms)?))
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! A [`Recorder`] turns a stream's units into [steps](Step) that the caller performs on disk. Files
 //! grow by complete fragments of about a second, so a truncated file plays up to the cut;
-//! [`Mp4Repair`] finalises it. [`Mp4Concat`] concatenates files; [`playlist`] exposes them as HLS.
+//! [`Mp4Concat`] finishes it, and concatenates files; [`playlist`] exposes them as HLS.
 //! [`OggWriter`], [`WebmWriter`], [`Avc3Writer`] and [`SegmentPlaylist`] make the exports of an
 //! egress.
 
@@ -23,7 +23,7 @@ use bytes::Bytes;
 pub use self::{
     avc3::Avc3Writer,
     broadcasts::{Cutoff, Period, cutoff_by_files},
-    concat::{ConcatError, Mp4Concat, Mp4Repair},
+    concat::{ConcatError, Mp4Concat},
     name::{NameError, Naming, PARTIAL_SUFFIX, TEMPLATE, Template, finished, is_name, started},
     ogg::OggWriter,
     recorder::Recorder,

@@ -6,8 +6,8 @@ use proptest::prelude::*;
 use proto::{egress::recording::is_pattern, media::MediaKind};
 
 use super::{
-    ConcatError, Mp4Concat, Mp4Repair, NameError, Naming, PlaylistFile, Recorder, Rules, Step,
-    Template, VodSegmentIndex, finished, is_name, name::FileMedia, playlist, started,
+    ConcatError, Mp4Concat, NameError, Naming, PlaylistFile, Recorder, Rules, Step, Template,
+    VodSegmentIndex, finished, is_name, name::FileMedia, playlist, started,
 };
 use crate::{
     media::{Unit, VideoCodec, VideoConfig},
@@ -264,14 +264,14 @@ proptest! {
         prop_assert_eq!(result, Ok(()));
         let mut pieces = pieces.into_iter();
         let Some(FileSection::Head(head)) = pieces.next() else { return Ok(()) };
-        let (mut mender, mut seconds) = (Mp4Repair::new(head), 0);
+        let (mut mender, mut seconds) = (Mp4Concat::new(head), 0);
         for piece in pieces {
             let FileSection::Fragment { moof, len, .. } = piece else { panic!("a second head") };
             prop_assert_eq!(moof.tracks()[0].begins, seconds * 90_000);
             mender.fragment(moof, len);
             seconds += 1;
         }
-        let ending = mender.end(name).unwrap();
+        let ending = mender.end_truncated(name).unwrap();
         prop_assert!(u64::from(ending.lasts_ms).abs_diff(seconds * 1_000) < 40, "{} ms", ending.lasts_ms);
         prop_assert!(whole <= file.len() as u64);
         prop_assert!(ending.name.starts_with("show_20261217-055737_"), "{}", ending.name);
@@ -412,7 +412,7 @@ fn what_follows_an_outage_keeps_its_time_of_day_in_growing_finished_and_repaired
     let (name, file) = record_with_outage();
     let (head, moofs) = read(&file);
     let mut walked = VodSegmentIndex::new(head.clone());
-    let mut repair = Mp4Repair::new(head.clone());
+    let mut repair = Mp4Concat::new(head.clone());
     let mut whole = head.len;
     for (moof, len) in moofs {
         let media_at = usize::try_from(whole).unwrap() + moof.samples(VIDEO_TRACK)[0].bytes.start;
@@ -421,7 +421,7 @@ fn what_follows_an_outage_keeps_its_time_of_day_in_growing_finished_and_repaired
         repair.fragment(moof, len);
         whole += len;
     }
-    let repaired = repair.end("{endTime}.mp4.part").unwrap();
+    let repaired = repair.end_truncated("{endTime}.mp4.part").unwrap();
     assert_eq!([name.as_str(), repaired.name.as_str()], ["20261217-055803.mp4"; 2]);
 
     let indexed = |index: &[u8]| {

@@ -8,10 +8,7 @@ use std::{
     sync::Arc,
 };
 
-use live_core::{
-    mp4::read::FileSection,
-    record::{Finalization, PARTIAL_SUFFIX, Step},
-};
+use live_core::record::{Finalization, PARTIAL_SUFFIX, Step};
 use platform_runtime::spawn;
 use proto::time::LogTime;
 use tokio::sync::watch;
@@ -19,7 +16,7 @@ use tokio_util::sync::DropGuard;
 
 use super::{
     Event, Interruption, Label, OpenFile, Progress, RecordedFile, RecordingSource, RecordingsInner,
-    files::walk_once,
+    files::{read_head, tagged},
     queue::{Finished, Writing},
 };
 
@@ -156,7 +153,7 @@ impl Open {
     /// From here on there is something to lose.
     fn on_first_fragment(&self, shared: &RecordingsInner) -> io::Result<()> {
         let Some(catalog) = shared.config.catalog.clone() else { return Ok(()) };
-        let Some(FileSection::Head(head)) = walk_once(&self.file)? else { return Ok(()) };
+        let Some(head) = read_head(&self.file)? else { return Ok(()) };
 
         // After a power failure, the label tells that the file and its mirror are the same.
         let path = self.path.clone();
@@ -183,15 +180,14 @@ impl Open {
 
 /// Makes a growing file. One of the same name that is still written stays.
 pub(super) fn create_growing(folder: &Path, name: &str) -> io::Result<(File, PathBuf)> {
-    let stem = name.strip_suffix(PARTIAL_SUFFIX).unwrap_or(name);
-    let (stem, ending) = stem.rsplit_once('.').unwrap_or((stem, "mp4"));
+    let bare = name.strip_suffix(PARTIAL_SUFFIX).unwrap_or(name);
     let mut path = folder.join(name);
     let mut number = 2;
     loop {
         match OpenOptions::new().read(true).write(true).create_new(true).open(&path) {
             Ok(file) => return Ok((file, path)),
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-                path = folder.join(format!("{stem}-{number}.{ending}{PARTIAL_SUFFIX}"));
+                path = folder.join(tagged(bare, &format!("-{number}")) + PARTIAL_SUFFIX);
                 number += 1;
             }
             Err(error) => return Err(error),
@@ -199,8 +195,17 @@ pub(super) fn create_growing(folder: &Path, name: &str) -> io::Result<(File, Pat
     }
 }
 
-/// Finishes a file that is whole up to `bytes`. The index is a convenience: a full disk may refuse
-/// it. It is so small that it may use the disk's reserve.
+/// Writes the duration and the index of a file that ends with a whole fragment. Blocks.
+///
+/// # Errors
+/// The disk is full or failed.
+pub fn finalize(file: &File, ending: &Finalization) -> io::Result<()> {
+    file.write_all_at(&ending.lasts_ms.to_be_bytes(), ending.lasts_at)?;
+    file.write_all_at(&ending.index, file.metadata()?.len())
+}
+
+/// Finishes and names a file of the folder that is whole up to `bytes`. Unlike [`finalize`], it
+/// does without the index if a full disk refuses that. The index may use the disk's reserve.
 pub(super) fn finish(
     shared: &RecordingsInner,
     file: &File,

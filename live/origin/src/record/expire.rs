@@ -1,7 +1,7 @@
 //! Retention of the recordings and screenshots in the folder.
 
 use std::{
-    fs, io,
+    io,
     path::Path,
     sync::Weak,
     time::{Duration, SystemTime, UNIX_EPOCH},
@@ -10,7 +10,7 @@ use std::{
 use live_core::record::is_name;
 use platform_runtime::spawn;
 
-use super::{Config, RecordingsInner, queue::remove_file, upload::mark};
+use super::{Config, RecordingsInner, files::entries, queue::remove_file, upload::mark};
 use crate::clock::unix_ms;
 
 /// Interval between retention sweeps.
@@ -57,10 +57,7 @@ fn expire(
     now: SystemTime,
 ) -> io::Result<usize> {
     let mut deleted = 0;
-    for entry in fs::read_dir(folder)? {
-        let entry = entry?;
-        let name = entry.file_name();
-        let Some(name) = name.to_str().filter(|name| is_name(name)) else { continue };
+    for (name, entry) in entries(folder, is_name)? {
         let kept_for = if name.ends_with(".jpg") { keep.screenshots } else { keep.recordings };
         // It may have moved into the catalog meanwhile.
         let Ok(metadata) = entry.metadata() else { continue };
@@ -76,7 +73,10 @@ fn expire(
 
 #[cfg(test)]
 mod tests {
-    use std::{collections::BTreeSet, fs::File};
+    use std::{
+        collections::BTreeSet,
+        fs::{self, File},
+    };
 
     use super::*;
 

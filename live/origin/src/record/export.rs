@@ -6,7 +6,6 @@ use std::{
     ops::Range,
     os::unix::fs::FileExt as _,
     sync::Arc,
-    time::Duration,
 };
 
 use live_core::{
@@ -15,12 +14,13 @@ use live_core::{
         AUDIO_TRACK, VIDEO_HZ, VIDEO_TRACK,
         read::{FileHeader, FileSection, Sample},
     },
-    record::{Avc3Writer, Mp4Concat, OggWriter, VodSegment, VodSegmentIndex, WebmWriter},
+    record::{Avc3Writer, Mp4Concat, OggWriter, VodSegmentIndex, WebmWriter},
 };
 use proto::egress::Container;
 
 use super::{
-    files::{walk, walk_once},
+    files::{read_head, walk},
+    finalize,
     join::append,
     segments::walk_file,
 };
@@ -28,10 +28,10 @@ use super::{
 /// Opus counts so many samples a second.
 const OPUS_HZ: u32 = 48_000;
 
-/// A file of a recorder.
-#[derive(Debug)]
+/// A file of a recorder. Cheap to clone.
+#[derive(Clone, Debug)]
 pub struct Piece {
-    file: File,
+    file: Arc<File>,
     head: FileHeader,
 }
 
@@ -41,10 +41,8 @@ impl Piece {
     /// # Errors
     /// `InvalidData`: no recorder has written it.
     pub fn open(file: File) -> io::Result<Self> {
-        match walk_once(&file)? {
-            Some(FileSection::Head(head)) => Ok(Self { file, head }),
-            Some(FileSection::Fragment { .. }) | None => Err(io::ErrorKind::InvalidData.into()),
-        }
+        let head = read_head(&file)?.ok_or(io::ErrorKind::InvalidData)?;
+        Ok(Self { file: Arc::new(file), head })
     }
 
     /// The container that is `wanted`, if it holds this piece, or else MP4.
@@ -70,12 +68,10 @@ impl Piece {
         }
     }
 
-    /// Where its init segment is, and its segments of at least `duration`.
-    ///
-    /// # Errors
-    /// The file cannot be read.
-    pub fn segments(&self, duration: Duration) -> io::Result<(Range<u64>, Vec<VodSegment>)> {
-        Ok((0..self.head.len, walk_file(&self.file, None)?.segments_of(duration)))
+    /// Where its init segment is.
+    #[must_use]
+    pub const fn init_segment(&self) -> Range<u64> {
+        0..self.head.len
     }
 
     /// Its index, while it may still grow. Only what is new since the `known` one is read.
@@ -147,15 +143,14 @@ fn write_mp4(pieces: &[Piece], out: &mut File) -> io::Result<u32> {
         append(&mut joiner, &piece.file, out)?;
     }
     let ending = joiner.ok_or(io::ErrorKind::InvalidData)?.end(String::new());
-    out.write_all(&ending.index)?;
-    out.write_all_at(&ending.lasts_ms.to_be_bytes(), ending.lasts_at)?;
+    finalize(out, &ending)?;
     Ok(ending.lasts_ms)
 }
 
 fn write_avc3(pieces: &[Piece], out: &mut File) -> io::Result<u32> {
     let largest = pieces.iter().max_by_key(|piece| piece.head.size());
     let largest = largest.ok_or(io::ErrorKind::InvalidData)?;
-    let mut init = largest.read(0..largest.head.len)?;
+    let mut init = largest.read(largest.init_segment())?;
     let mut writer =
         Avc3Writer::begin(&largest.head, &mut init).ok_or(io::ErrorKind::InvalidData)?;
     out.write_all(&init)?;

@@ -1,7 +1,8 @@
-//! Recording files on disk: listing, repair and screenshots.
+//! The files in the folder: listing, reading, repair and screenshots.
 
 use std::{
-    fs::{self, File, OpenOptions},
+    collections::BTreeMap,
+    fs::{self, DirEntry, File, OpenOptions},
     io,
     os::unix::fs::FileExt as _,
     path::{Path, PathBuf},
@@ -9,8 +10,8 @@ use std::{
 };
 
 use live_core::{
-    mp4::read::{BoxWalker, FileSection},
-    record::{Mp4Repair, PARTIAL_SUFFIX, finished, is_name},
+    mp4::read::{BoxWalker, FileHeader, FileSection},
+    record::{Mp4Concat, PARTIAL_SUFFIX, finished, is_name},
     utc::Utc,
 };
 
@@ -49,6 +50,20 @@ impl Recordings {
             let Some(finished) = shared.repair(&path, label)? else { return Ok(false) };
             shared.deliver(finished, None);
             Ok(true)
+        })
+        .await
+    }
+
+    /// The finished files in the folder, oldest first. Without a catalog they stay there.
+    ///
+    /// # Errors
+    /// The folder or one of the files cannot be read.
+    pub async fn finished_files(&self) -> io::Result<Vec<RecordedFile>> {
+        self.blocking(|shared| {
+            let names = entries(&shared.config.folder, is_name)?.into_keys();
+            let mut files = names.map(|name| shared.look(name)).collect::<io::Result<Vec<_>>>()?;
+            files.sort_by_key(|file| file.began_at);
+            Ok(files)
         })
         .await
     }
@@ -110,10 +125,12 @@ impl RecordingsInner {
         let (mut mender, mut has_media) = (None, false);
         let whole = walk(&file, |piece| {
             match piece {
-                FileSection::Head(head) => mender = Some(Mp4Repair::new(head)),
+                FileSection::Head(head) => mender = Some(Mp4Concat::new(head)),
                 FileSection::Fragment { moof, len, .. } => {
                     has_media = true;
-                    mender.iter_mut().for_each(|mender| mender.fragment(moof.clone(), len));
+                    if let Some(mender) = &mut mender {
+                        mender.fragment(moof, len);
+                    }
                 }
             }
             Ok(())
@@ -124,7 +141,7 @@ impl RecordingsInner {
             Label::remove(path);
             return Ok(None);
         };
-        let Some(ending) = mender.end(growing) else {
+        let Some(ending) = mender.end_truncated(growing) else {
             return Err(io::Error::new(io::ErrorKind::InvalidData, "invalid recording name"));
         };
         file.set_len(whole)?;
@@ -151,17 +168,8 @@ impl RecordingsInner {
 
     /// Finished recordings whose names begin with `prefix` and come after `after`.
     pub(super) fn list(&self, prefix: &str, after: &str, limit: usize) -> io::Result<Page> {
-        let mut names = Vec::new();
-        for entry in fs::read_dir(&self.config.folder)? {
-            let name = entry?.file_name();
-            if let Some(name) =
-                name.to_str().filter(|name| is_name(name) && name.starts_with(prefix))
-                && name > after
-            {
-                names.push(name.to_owned());
-            }
-        }
-        names.sort_unstable();
+        let is_wanted = |name: &str| is_name(name) && name.starts_with(prefix) && name > after;
+        let mut names: Vec<_> = entries(&self.config.folder, is_wanted)?.into_keys().collect();
         let more = names.len() > limit;
         names.truncate(limit);
         let next = names.last().filter(|_| more).cloned();
@@ -175,17 +183,33 @@ impl RecordingsInner {
         let file = File::open(self.config.folder.join(&name))?;
         let metadata = file.metadata()?;
         let bytes = metadata.len();
-        let (mut began_s, mut lasts_ms) = (0, 0);
         if name.ends_with(".jpg") {
             let made = metadata.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
-            return Ok(RecordedFile::new(name, bytes, made.as_secs(), lasts_ms));
+            return Ok(RecordedFile::new(name, bytes, made.as_secs(), 0));
         }
-        let mut first = walk_once(&file)?;
-        if let Some(FileSection::Head(head)) = first.take() {
-            (began_s, lasts_ms) = (head.made_s, head.lasts_ms);
-        }
+        let (began_s, lasts_ms) = read_head(&file)?.map_or((0, 0), |it| (it.made_s, it.lasts_ms));
         Ok(RecordedFile::new(name, bytes, began_s, lasts_ms))
     }
+}
+
+/// The entries of a folder whose names are wanted, by name.
+pub(super) fn entries(
+    folder: &Path,
+    is_wanted: impl Fn(&str) -> bool,
+) -> io::Result<BTreeMap<String, DirEntry>> {
+    let mut entries = BTreeMap::new();
+    for entry in fs::read_dir(folder)? {
+        let entry = entry?;
+        let name = entry.file_name().into_string().ok().filter(|name| is_wanted(name));
+        entries.extend(name.map(|name| (name, entry)));
+    }
+    Ok(entries)
+}
+
+/// A variant of a name that is taken, with `tag` before its extension.
+pub(super) fn tagged(name: &str, tag: &str) -> String {
+    let (stem, extension) = name.rsplit_once('.').unwrap_or((name, "mp4"));
+    format!("{stem}{tag}.{extension}")
 }
 
 /// Goes through the whole pieces of a file; says where the last one ends.
@@ -200,8 +224,12 @@ pub(super) fn walk(
     Ok(walk.whole())
 }
 
-pub(super) fn walk_once(file: &File) -> io::Result<Option<FileSection>> {
-    step(file, &mut BoxWalker::new(file.metadata()?.len()))
+/// The head of a file, if it has a whole one.
+pub(super) fn read_head(file: &File) -> io::Result<Option<FileHeader>> {
+    match step(file, &mut BoxWalker::new(file.metadata()?.len()))? {
+        Some(FileSection::Head(head)) => Ok(Some(head)),
+        Some(FileSection::Fragment { .. }) | None => Ok(None),
+    }
 }
 
 /// The next piece of a file.

@@ -13,6 +13,7 @@ use std::{
     sync::Arc,
 };
 
+use platform_files::disk::remove;
 use serde::{Deserialize, Serialize};
 
 use super::{Label, RecordedFile, RecordingSource, Recordings, RecordingsInner};
@@ -193,11 +194,4 @@ fn write_note(folder: &Path, growing: &Path, note: &Note) -> io::Result<()> {
     draft.sync_data()?;
     fs::rename(stem.with_extension(DRAFT), stem.with_extension(WAITING))?;
     File::open(folder)?.sync_all()
-}
-
-async fn remove(path: &Path) -> io::Result<()> {
-    match tokio::fs::remove_file(path).await {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        result => result,
-    }
 }

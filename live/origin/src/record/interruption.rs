@@ -4,7 +4,6 @@
 use std::{
     fs::{self, File},
     io::{self, Read as _},
-    os::unix::fs::FileExt as _,
     path::{Path, PathBuf},
     sync::{
         Arc,
@@ -17,7 +16,7 @@ use platform_runtime::spawn;
 use tokio::sync::broadcast;
 use tokio_util::sync::CancellationToken;
 
-use super::{DiskReserve, RecordedFile, RecordingSource, Recordings, files::JOINING};
+use super::{DiskReserve, RecordedFile, RecordingSource, Recordings, files::JOINING, finalize};
 
 /// An unfinished file whose stream is gone, and may come back.
 #[derive(Debug)]
@@ -74,8 +73,7 @@ impl Interruption {
         let _room = self.reserve.take(self.file.bytes)?;
         let mut copy = File::create_new(&self.copy)?;
         io::copy(&mut File::open(&self.growing)?.take(self.bytes), &mut copy)?;
-        copy.write_all_at(&self.ending.lasts_ms.to_be_bytes(), self.ending.lasts_at)?;
-        copy.write_all_at(&self.ending.index, self.bytes)?;
+        finalize(&copy, &self.ending)?;
         copy.sync_data()?;
         self.is_copied.store(true, Ordering::Release);
         Ok(())

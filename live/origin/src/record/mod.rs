@@ -1,12 +1,35 @@
-//! Stream recording into one folder, and its HTTP endpoints.
+//! The recording pipeline: recorder, catalog, export.
 //!
-//! `live_core::record` decides file contents and names. Each fragment is written at once, with an
-//! fsync every [`Config::sync_every`], so a killed process loses a second and a power failure a
-//! few. Truncated files are repaired when the folder is reopened. A full disk loses nothing already
-//! written: the file is finalised, and a new one starts when there is space.
+//! 1. The **recorder** turns frames into files. `live_core::record` decides their contents and
+//!    names, and when the next one begins. Each fragment is written at once, with an fsync every
+//!    [`Config::sync_every`], so a killed process loses a second and a power failure a few.
+//!    Truncated files are repaired when the folder is reopened. A full disk loses nothing already
+//!    written: the file is finished, and a new one starts when there is space.
+//! 2. The **catalog** takes finished files out of the folder, so that every node can serve them,
+//!    and copies them to the bucket. The folder is its queue, so a crash loses none. The cluster's
+//!    [`Catalog`] is in `live-service`; the media library takes files too, as assets.
+//! 3. An **export** makes what a user asked for from finished files: one file in some container,
+//!    HLS segments, a join or a clip.
 //!
-//! With a [`Catalog`], finished files move on into the cluster's store (`queue`), and every reader
-//! finds them there (`location`).
+//! A folder is set up by a [`Config`], and each recording in it by [`RecordingOptions`]:
+//!
+//! | user | recorder | catalog | export |
+//! |---|---|---|---|
+//! | stream | the node's folder | the cluster's, and a [`Handover`] to the library | joins, clips |
+//! | egress | the same, with its own names | the same | a job of `live-service` |
+//! | live task | a folder for each attempt | an asset for each file | a task of the library |
+//! | web page | see below | one asset of all files | a task of the library |
+//!
+//! A page's encoder waits for the disk, and its recording fails with the disk. So it drives
+//! `live_core::record` itself, without a folder, and finishes its files with [`finalize`].
+//!
+//! Codemap, by stage:
+//! - Recorder: `task` feeds it; `disk` writes; `label` sidecars; `files` the folder, repair and
+//!   screenshots; `claims` on names; `interruption` copies of waiting files; `events`.
+//! - Catalog: `catalog` its interface; `queue` moves files into it, and `handover` to the library;
+//!   `upload` and `expire` handle those that it has no room for; `location` finds a file; `store`
+//!   and `store_listing` list the bucket; `http` and `download` serve the routes.
+//! - Export: [`export`] containers; `join`; `clip`; `time_shift` HLS at request, by `segments`.
 
 mod catalog;
 mod claims;
@@ -64,6 +87,7 @@ pub use self::{
         Catalog, DiskReserve, Guard, OpenFile, Pieces, Progress, QueuedFile, RemoteFile, StoredFile,
     },
     clip::{ClipPiece, Excerpt},
+    disk::finalize,
     events::Event,
     expire::FileRetention,
     handover::Handover,
@@ -73,6 +97,7 @@ pub use self::{
     label::Label,
     segments::Outline,
     time_shift::ReadPurpose,
+    upload::retry_name,
 };
 use self::{
     claims::{Claim, Claims},
@@ -393,7 +418,6 @@ impl RecordingsInner {
         announce: impl FnOnce(&str),
     ) -> io::Result<Claim> {
         let _one_at_a_time = self.naming.lock();
-        let (stem, ending) = name.rsplit_once('.').unwrap_or((name, "mp4"));
         let mut free = name.to_owned();
         let mut number = 2;
         let claim = loop {
@@ -402,7 +426,7 @@ impl RecordingsInner {
             {
                 break claim;
             }
-            free = format!("{stem}-{number}.{ending}");
+            free = files::tagged(name, &format!("-{number}"));
             number += 1;
         };
         announce(&free);

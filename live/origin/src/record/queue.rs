@@ -23,7 +23,7 @@ use tokio::{
 
 use super::{
     Catalog, Event, Guard, Label, Progress, QueuedFile, RecordedFile, RecordingSource, Recordings,
-    RecordingsInner, claims::Claim, upload::mark,
+    RecordingsInner, claims::Claim, files::entries, upload::mark,
 };
 use crate::clock::unix_s;
 
@@ -159,23 +159,11 @@ impl RecordingsInner {
 
     /// The finished files in the folder, and whether any of them is not in the bucket.
     fn queued_and_unsaved(&self) -> io::Result<(Vec<String>, bool)> {
-        let names = self.queued()?;
-        let is_unsaved = names.iter().any(|name| !mark(&self.config.folder.join(name)).exists());
-        Ok((names, is_unsaved))
-    }
-
-    /// The finished files in the folder. A link may point anywhere, and is left alone.
-    fn queued(&self) -> io::Result<Vec<String>> {
-        let mut names = Vec::new();
-        for entry in fs::read_dir(&self.config.folder)? {
-            let entry = entry?;
-            let Ok(name) = entry.file_name().into_string() else { continue };
-            if is_name(&name) && entry.file_type().is_ok_and(|kind| kind.is_file()) {
-                names.push(name);
-            }
-        }
-        names.sort_unstable();
-        Ok(names)
+        let mut files = entries(&self.config.folder, is_name)?;
+        // A link may point anywhere, and is left alone.
+        files.retain(|_, entry| entry.file_type().is_ok_and(|kind| kind.is_file()));
+        let is_unsaved = files.values().any(|entry| !mark(&entry.path()).exists());
+        Ok((files.into_keys().collect(), is_unsaved))
     }
 }
 

@@ -5,7 +5,7 @@
 //! library is protected is left out, because viewers would get it as it was recorded, and so is one
 //! whose asset is gone. A viewer gets only the broadcasts that ran from the date of its URL on.
 
-use std::{collections::BTreeMap, fmt, fs, io, ops::RangeInclusive, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, fmt, io, ops::RangeInclusive, sync::Arc, time::Duration};
 
 use axum::{
     Router,
@@ -27,6 +27,7 @@ use platform_http::endpoint::{Anonymous, Endpoint, Endpoints};
 
 use super::{
     Recordings, download,
+    files::entries,
     location::{Location, retry_if_moved},
 };
 use crate::{
@@ -392,12 +393,8 @@ impl Recordings {
     async fn parts_here(&self, stream: &str) -> io::Result<Parts> {
         let stream = stream.to_owned();
         let look = self.blocking(move |shared| {
-            let mut parts = Parts::new();
-            for entry in fs::read_dir(&shared.config.folder)? {
-                let Ok(name) = entry?.file_name().into_string() else { continue };
-                parts.extend(part(&stream, Location::Folder(name)));
-            }
-            Ok(parts)
+            let files = entries(&shared.config.folder, |name| started(&stream, name).is_some())?;
+            Ok(files.into_keys().filter_map(|name| part(&stream, Location::Folder(name))).collect())
         });
         look.await
     }

@@ -14,7 +14,11 @@ use platform_files::{Bucket, Creation, disk};
 use platform_runtime::spawn;
 use tokio::time::timeout;
 
-use super::{Event, RecordedFile, RecordingsInner, claims::Claim};
+use super::{
+    Event, RecordedFile, RecordingsInner,
+    claims::Claim,
+    files::{entries, tagged},
+};
 use crate::clock::unix_ms;
 
 /// Suffix of the empty marker file of an uploaded recording.
@@ -81,14 +85,8 @@ async fn put_under_own_name(
     let path = shared.config.folder.join(&name);
     let sha256 = disk::sha256(&path).await?;
 
-    let other = match store.put_new(&name, tokio::fs::File::open(&path).await?, &sha256).await? {
-        Creation::Created => return Ok(claim),
-        Creation::Occupied => {
-            let (stem, ending) = name.rsplit_once('.').unwrap_or((name.as_str(), "mp4"));
-            format!("{stem}_{}.{ending}", Utc::from_unix_ms(unix_ms()).compact())
-        }
-        Creation::Unverifiable => Bucket::content_name(&name, &sha256),
-    };
+    let creation = store.put_new(&name, tokio::fs::File::open(&path).await?, &sha256).await?;
+    let Some(other) = retry_name(creation, &name, &sha256, unix_ms()) else { return Ok(claim) };
     let other = shared.rename_finished(&path, &other, |_| {})?;
     let reported = shared.unstored().remove(&name);
     if let Some(file) = reported {
@@ -100,6 +98,17 @@ async fn put_under_own_name(
         return Err(io::Error::new(io::ErrorKind::AlreadyExists, "its new name is taken too"));
     }
     Ok(other)
+}
+
+/// The name under which to upload a file again, if [`Bucket::put_new`] has not stored it as `name`.
+#[must_use]
+pub fn retry_name(result: Creation, name: &str, sha256: &[u8; 32], now_ms: u64) -> Option<String> {
+    let time = Utc::from_unix_ms(now_ms).compact();
+    match result {
+        Creation::Created => None,
+        Creation::Occupied => Some(tagged(name, &format!("_{time}"))),
+        Creation::Unverifiable => Some(Bucket::content_name(name, sha256)),
+    }
 }
 
 fn on_stored(shared: &RecordingsInner, store: &Bucket, was: String, name: String) {
@@ -114,8 +123,7 @@ fn on_stored(shared: &RecordingsInner, store: &Bucket, was: String, name: String
 /// removed.
 fn waiting(folder: &Path) -> io::Result<Vec<String>> {
     let mut names = Vec::new();
-    for entry in fs::read_dir(folder)? {
-        let Ok(name) = entry?.file_name().into_string() else { continue };
+    for name in entries(folder, |_| true)?.into_keys() {
         if let Some(recording) = name.strip_suffix(STORED) {
             if !folder.join(recording).try_exists()? {
                 fs::remove_file(folder.join(&name))?;
@@ -124,7 +132,6 @@ fn waiting(folder: &Path) -> io::Result<Vec<String>> {
             names.push(name);
         }
     }
-    names.sort_unstable();
     Ok(names)
 }
 

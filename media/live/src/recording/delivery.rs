@@ -17,7 +17,7 @@ use media_model::{
     live::{Record, RecordFormat},
     location::{MediaInput, MediaOutput, ObjectPath},
     step::StepKind,
-    task::{NewStep, NewTask, TaskState},
+    task::{NewStep, NewTask},
     unit::{Seconds, Timestamp},
 };
 use proto::{egress::model::is_off_air, recorded_file::RecordedFile};
@@ -225,14 +225,12 @@ impl<'a> Delivery<'a> {
         let new = NewTask::new(MediaInput::Asset(self.asset.clone()), vec![step]);
         let new = NewTask { context: self.spec.task.id.clone(), ..new };
         let id = id::derived("TK", &[self.asset.as_bytes()]);
-        let mut task = match tasks.create_follow_up(scope, &id, new).await.map_err(fault) {
+        let task = match tasks.create_follow_up(scope, &id, new).await.map_err(fault) {
             Ok((task, _)) => task,
             Err(fault) if fault.kind.is_transient() => return Err(fault),
             Err(fault) => return Ok(Err(fault)),
         };
-        while matches!(task.state, TaskState::Waiting | TaskState::Running) {
-            task = tasks.wait(scope, &id, Duration::from_secs(20)).await.map_err(fault)?;
-        }
+        let task = tasks.until_ended(scope, task).await.map_err(fault)?;
         let step = task.steps.into_iter().next();
         let object = step.as_ref().and_then(|step| step.files.first()?.object.clone());
         Ok(object.ok_or_else(|| step.and_then(|step| step.fault).unwrap_or_else(Fault::cancelled)))

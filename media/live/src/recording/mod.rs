@@ -14,7 +14,6 @@ pub(crate) mod withholding;
 
 use std::{
     fs, io,
-    os::unix::fs::FileExt as _,
     path::{Path, PathBuf},
     sync::Arc,
     time::Duration,
@@ -22,8 +21,7 @@ use std::{
 
 use live_core::{
     media::{Time, Unit},
-    mp4::read::{BoxWalker, FileSection},
-    record::{Rules, Template, is_name},
+    record::{Rules, Template},
 };
 use live_origin::{
     StreamRegistry,
@@ -32,7 +30,7 @@ use live_origin::{
 };
 use media_model::{Fault, FaultKind};
 use platform_runtime::spawn;
-use proto::{backoff::Backoff, id::StreamName, recorded_file::RecordedFile};
+use proto::{backoff::Backoff, id::StreamName};
 use serde::{Deserialize, Serialize};
 use tokio::{
     sync::mpsc,
@@ -335,9 +333,7 @@ impl Folder {
     async fn deliver_finished(&self, node: &Node, notes: Option<&Notes>) -> Result<(), Fault> {
         let Label { spec, epoch, is_first, purpose } = &self.label;
         let folder = self.path.join(FILES);
-        let listed = folder.clone();
-        let listing = spawn::blocking(move || finished_in(&listed));
-        for recorded in listing.await.map_err(io::Error::other)?? {
+        for recorded in self.recordings.finished_files().await? {
             let is_first = *is_first && recorded.name.split('.').next() == Some(FIRST);
             let path = folder.join(&recorded.name);
             let delivery = Delivery::new(node, spec, *purpose, *epoch, &recorded, is_first);
@@ -354,30 +350,4 @@ impl Folder {
         }
         Ok(())
     }
-}
-
-/// The finished recordings of a folder, oldest first.
-fn finished_in(folder: &Path) -> io::Result<Vec<RecordedFile>> {
-    let mut files = Vec::new();
-    for entry in fs::read_dir(folder)? {
-        if let Some(name) = entry?.file_name().into_string().ok().filter(|name| is_name(name)) {
-            files.push(describe(&fs::File::open(folder.join(&name))?, name)?);
-        }
-    }
-    files.sort_by_key(|file| file.began_at);
-    Ok(files)
-}
-
-/// What the head of a recording says of it.
-fn describe(file: &fs::File, name: String) -> io::Result<RecordedFile> {
-    let bytes = file.metadata()?.len();
-    let mut boxes = BoxWalker::new(bytes);
-    while let Some((at, length)) = boxes.wants() {
-        let mut wanted = vec![0; length];
-        file.read_exact_at(&mut wanted, at)?;
-        if let Some(FileSection::Head(head)) = boxes.on_bytes(&wanted).map_err(io::Error::other)? {
-            return Ok(RecordedFile::new(name, bytes, head.made_s, head.lasts_ms));
-        }
-    }
-    Ok(RecordedFile::new(name, bytes, 0, 0))
 }

@@ -5,8 +5,7 @@
 use std::{io, time::Duration};
 
 use cluster_log::Update;
-use live_core::utc::Utc;
-use live_origin::record::{FileRetention, Recordings};
+use live_origin::record::{FileRetention, Recordings, retry_name};
 use platform_files::{Bucket, Creation};
 use proto::{level::Rule, recorded_file::RecordedFile};
 use rooms_webhooks::WebhookKind;
@@ -130,13 +129,8 @@ impl Uploader<'_> {
         };
 
         // Nothing in the bucket is ever replaced. The next round uploads it under its new name.
-        let to = match creation {
-            Creation::Created => return self.on_uploaded(entry).await,
-            Creation::Occupied => {
-                let (stem, ending) = name.rsplit_once('.').unwrap_or((name, "mp4"));
-                format!("{stem}_{}.{ending}", Utc::from_unix_ms(log.now().0).compact())
-            }
-            Creation::Unverifiable => Bucket::content_name(name, &row.sha256),
+        let Some(to) = retry_name(creation, name, &row.sha256, log.now().0) else {
+            return self.on_uploaded(entry).await;
         };
         self.catalog.submit(&RecordingCommand::Rename { file: entry.version(), to }).await.map(drop)
     }

@@ -5,14 +5,11 @@
 use std::{
     fs::File,
     io,
-    ops::Range,
     path::{Path, PathBuf},
     sync::Arc,
 };
 
 use cluster_log::jobs::{Attempt, AttemptEnd, Runner, Worker};
-use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use live_core::record::SegmentPlaylist;
 use live_origin::record::{
     Catalog as _,
     export::{self, Piece},
@@ -28,7 +25,6 @@ use proto::{
     },
     id::EgressId,
     recorded_file::RecordedFile,
-    time::LogTime,
 };
 use state_machine::{
     egress::{Egresses, ExportJob},
@@ -37,7 +33,10 @@ use state_machine::{
 use state_streams::recordings::{RecordingCommand, Recordings};
 use tokio::sync::Semaphore;
 
-use super::{mp3, segments};
+use super::{
+    mp3,
+    segments::{SegmentWriter, SegmentedPiece},
+};
 use crate::{
     buckets::Buckets,
     path_check::PathCheck,
@@ -64,10 +63,10 @@ struct ExportWorker {
     slots: Semaphore,
 }
 
-/// The pieces of a recording, in order: as the egress lists them, and opened.
-struct Pieces {
-    listed: Vec<egress::File>,
-    opened: Arc<[Piece]>,
+/// A piece of a recording: as the egress lists it, and opened.
+struct ListedPiece {
+    listed: egress::File,
+    opened: Piece,
 }
 
 /// A file of an export, on the local disk.
@@ -141,7 +140,8 @@ impl ExportWorker {
     async fn export(&self, egress: &Egress) -> Result<Exported, Failure> {
         let _slot = self.slots.acquire().await.map_err(io::Error::other)?;
         let pieces = self.open_pieces(egress).await?;
-        let mut exported = Exported { pieces: pieces.listed.clone(), ..Exported::default() };
+        let listed = pieces.iter().map(|piece| piece.listed.clone()).collect();
+        let mut exported = Exported { pieces: listed, ..Exported::default() };
 
         // Players wait for the end of the playlists, and the file takes longer.
         let mut playlist = None;
@@ -151,11 +151,11 @@ impl ExportWorker {
             exported.segments = count;
         }
         if let Some(file) = &egress.spec.exports.file {
-            let mut first = 0;
-            for (index, run) in pieces.runs(file.container).into_iter().enumerate() {
-                let made = self.export_file(egress, file, index + 1, &pieces, first..first + run);
-                exported.files.push(made.await?);
-                first += run;
+            let runs: Vec<_> = pieces
+                .chunk_by(|one, next| one.opened.joins(&next.opened, file.container))
+                .collect();
+            for (index, run) in runs.into_iter().enumerate() {
+                exported.files.push(self.export_file(egress, file, index + 1, run).await?);
             }
         }
         exported.files.extend(playlist);
@@ -174,14 +174,11 @@ impl ExportWorker {
     /// Ends the playlists with the segments that were stored while the egress ran.
     async fn end_playlists(&self, egress: &Egress) -> io::Result<()> {
         let Some(export) = &egress.spec.exports.segments else { return Ok(()) };
-        let bucket = self.bucket(&export.bucket)?;
-        match segments::read_growing(bucket, export, &egress.id).await? {
-            Some(playlist) => segments::store_finished(bucket, export, &playlist).await,
-            None => Ok(()),
-        }
+        let mut writer = SegmentWriter::new(self.bucket(&export.bucket)?.clone(), export.clone());
+        if writer.resume(&egress.id).await? { writer.store_finished().await } else { Ok(()) }
     }
 
-    async fn open_pieces(&self, egress: &Egress) -> Result<Pieces, Failure> {
+    async fn open_pieces(&self, egress: &Egress) -> Result<Vec<ListedPiece>, Failure> {
         let mut listed: Vec<_> = egress.outputs.finished_files().cloned().collect();
         listed.sort_by_key(|piece| piece.began_at);
         if listed.is_empty() {
@@ -192,38 +189,35 @@ impl ExportWorker {
             return Err(Failure::Final(ExportFault::Incomplete));
         }
 
-        let mut opened = Vec::new();
-        for piece in &listed {
-            let stored = self.catalog.find(&piece.name).await?.filter(|stored| !stored.is_lost);
+        let mut pieces = Vec::new();
+        for listed in listed {
+            let stored = self.catalog.find(&listed.name).await?.filter(|stored| !stored.is_lost);
             let stored = stored.ok_or(Failure::Final(ExportFault::Incomplete))?;
             let file = self.catalog.open(&stored).await?;
-            opened.push(blocking(move || Piece::open(file)).await?);
+            pieces.push(ListedPiece { listed, opened: blocking(move || Piece::open(file)).await? });
         }
-        Ok(Pieces { listed, opened: opened.into() })
+        Ok(pieces)
     }
 
-    /// Makes the file with this `number`, from 1, of a run of the pieces.
+    /// Makes the file with this `number`, from 1, of pieces that join.
     async fn export_file(
         &self,
         egress: &Egress,
         export: &FileExport,
         number: usize,
-        pieces: &Pieces,
-        run: Range<usize>,
+        pieces: &[ListedPiece],
     ) -> Result<egress::File, Failure> {
-        let listed = pieces.listed.get(run.clone()).unwrap_or_default();
-        let began_at = listed.first().map(|piece| piece.began_at).unwrap_or_default();
-        let first = pieces.opened.get(run.start);
-        let container = first.map_or(Container::Mp4, |first| first.container(export.container));
+        let began_at = pieces.first().map(|piece| piece.listed.began_at).unwrap_or_default();
+        let opened: Vec<_> = pieces.iter().map(|piece| piece.opened.clone()).collect();
+        let container =
+            opened.first().map_or(Container::Mp4, |first| first.container(export.container));
 
         let volume = self.catalog.blobs.volume();
-        let recorded_bytes = listed.iter().map(|piece| piece.bytes).sum();
+        let recorded_bytes = pieces.iter().map(|piece| piece.listed.bytes).sum();
         let _room = volume.reserve(recorded_bytes).map_err(io_error)?;
         let mut scratch = Scratch(volume.temporary().await?);
         let mut out: File = tokio::fs::File::create(&scratch.0).await?.into_std().await;
-        let opened = Arc::clone(&pieces.opened);
-        let write = move || export::write(opened.get(run).unwrap_or_default(), container, &mut out);
-        let duration_ms = blocking(write).await?;
+        let duration_ms = blocking(move || export::write(&opened, container, &mut out)).await?;
 
         if container == Container::Mp3 {
             let mixer = self.mixer.as_ref().ok_or_else(|| io::Error::other("there is no mixer"))?;
@@ -313,48 +307,32 @@ impl ExportWorker {
     async fn export_segments(
         &self,
         export: &SegmentExport,
-        pieces: &Pieces,
+        pieces: &[ListedPiece],
     ) -> Result<(egress::File, u32), Failure> {
         let bucket = self.bucket(&export.bucket)?;
-        let mut playlist = SegmentPlaylist::new(export.duration);
-        let mut uploads = Vec::new();
-
-        for index in 0..pieces.opened.len() {
-            let duration = export.duration;
-            let (head, segments) =
-                pieces.with(index, move |piece| piece.segments(duration)).await?;
-            let start = segments.first().map(|first| LogTime(first.wall_ms));
-            let Some(start) = start else { continue };
-            let later = (index > 0).then_some(start);
-            let init = export.init_path(later);
-            playlist.begin_piece(&init);
-            uploads.push((export.key(&init), index, head));
-
-            for (place, segment) in segments.into_iter().enumerate() {
-                let path = export.segment_path(later, place, LogTime(segment.wall_ms));
-                playlist.push(&path, &segment);
-                uploads.push((export.key(&path), index, segment.bytes));
-            }
+        // All pieces are read first, so that a damaged one fails the export before any upload.
+        let mut segmented = Vec::new();
+        for (index, piece) in pieces.iter().enumerate() {
+            let mut piece = SegmentedPiece::new(piece.opened.clone(), index == 0);
+            let segments = piece.segments(export.duration, false).await?;
+            segmented.push((piece, segments));
         }
 
-        let bytes = uploads.iter().map(|(_, _, range)| range.end - range.start).sum();
-        let uploads = uploads.into_iter().map(|(key, index, range)| async move {
-            let segment = pieces.with(index, move |piece| piece.read(range)).await?;
-            bucket.put_bytes(&key, segment.into(), "video/mp4").await
-        });
-        let uploads: Vec<_> = uploads.collect();
-        stream::iter(uploads).buffer_unordered(SEGMENT_UPLOADS_MAX).try_collect::<()>().await?;
-        segments::store_finished(bucket, export, &playlist).await?;
+        let mut writer = SegmentWriter::new(bucket.clone(), export.clone());
+        for (mut piece, segments) in segmented {
+            writer.upload(&mut piece, segments, SEGMENT_UPLOADS_MAX).await?;
+        }
+        writer.store_finished().await?;
 
         let file = egress::File {
             name: export.playlist.clone(),
-            bytes,
-            began_at: pieces.listed.first().map(|piece| piece.began_at).unwrap_or_default(),
-            duration_ms: pieces.listed.iter().fold(0, |sum, it| it.duration_ms.saturating_add(sum)),
+            bytes: writer.bytes,
+            began_at: pieces.first().map(|piece| piece.listed.began_at).unwrap_or_default(),
+            duration_ms: pieces.iter().fold(0, |sum, it| it.listed.duration_ms.saturating_add(sum)),
             location: bucket.location(&export.playlist),
             is_uploading: false,
         };
-        Ok((file, u32::try_from(playlist.segments()).unwrap_or(u32::MAX)))
+        Ok((file, u32::try_from(writer.playlist.segments()).unwrap_or(u32::MAX)))
     }
 
     fn bucket(&self, name: &str) -> io::Result<&Bucket> {
@@ -366,23 +344,6 @@ impl MadeFile<'_> {
     async fn put(self, bucket: &Bucket, key: &str) -> io::Result<()> {
         let file = tokio::fs::File::open(self.path).await?;
         bucket.put_as(key, file, self.container.media_type()).await
-    }
-}
-
-impl Pieces {
-    /// How many pieces each file gets.
-    fn runs(&self, container: Container) -> Vec<usize> {
-        self.opened.chunk_by(|one, next| one.joins(next, container)).map(<[Piece]>::len).collect()
-    }
-
-    /// Reads from one of them, off the reactor.
-    async fn with<T: Send + 'static>(
-        &self,
-        index: usize,
-        read: impl FnOnce(&Piece) -> io::Result<T> + Send + 'static,
-    ) -> io::Result<T> {
-        let opened = Arc::clone(&self.opened);
-        blocking(move || read(opened.get(index).ok_or(io::ErrorKind::NotFound)?)).await
     }
 }
 

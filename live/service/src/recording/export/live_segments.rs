@@ -4,21 +4,19 @@
 //! it. A node that takes the egress over goes on with the playlist in the bucket. The export at the
 //! end writes everything again, and so makes up for whatever is missed here.
 
-use std::{io, ops::Range, path::PathBuf, sync::Arc, time::Duration};
+use std::{io, path::PathBuf, time::Duration};
 
-use live_core::record::{PARTIAL_SUFFIX, SegmentPlaylist, VodSegmentIndex};
+use live_core::record::PARTIAL_SUFFIX;
 use live_origin::record::{Recordings, export::Piece};
-use platform_files::Bucket;
 use platform_runtime::spawn;
 use proto::{
-    egress::{Egress, EgressState, export::SegmentExport},
+    egress::{Egress, EgressState},
     id::EgressId,
-    time::LogTime,
 };
 use tokio::{fs, time::sleep};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use super::segments;
+use super::segments::{SegmentWriter, SegmentedPiece};
 use crate::{buckets::Buckets, path_check::PathCheck};
 
 /// The recorder writes a fragment each second.
@@ -29,10 +27,9 @@ const SEGMENTS_MAX: usize = 200_000;
 /// Uploads the segments of one egress.
 pub(crate) struct SegmentUploader {
     egress: EgressId,
-    export: SegmentExport,
-    /// `None`: it is done, and `export` has the final paths.
+    writer: SegmentWriter,
+    /// `None`: it is done, and the writer has the final paths.
     path_check: Option<PathCheck>,
-    bucket: Bucket,
     /// Where the recorder writes.
     folder: PathBuf,
     /// What the names of its pieces begin with.
@@ -41,21 +38,11 @@ pub(crate) struct SegmentUploader {
     may_resume: bool,
     /// Whether no node has run the egress before.
     is_first_holder: bool,
-    /// The segments that are in the bucket, and how many of them its playlists have.
-    playlist: SegmentPlaylist,
+    /// The number of segments in the bucket's playlists.
     listed: usize,
-    current: Option<FollowedPiece>,
-}
-
-/// The piece whose segments come next. It stays readable when its file is renamed or deleted.
-struct FollowedPiece {
-    name: String,
-    piece: Arc<Piece>,
-    /// Whether the recording begins with it.
-    is_first: bool,
-    index: Option<Arc<VodSegmentIndex>>,
-    /// How many of its segments are in the bucket.
-    uploaded: usize,
+    /// The piece whose segments come next, and the name that it has while it grows. It stays
+    /// readable when its file is renamed or deleted.
+    current: Option<(String, SegmentedPiece)>,
 }
 
 impl SegmentUploader {
@@ -70,15 +57,13 @@ impl SegmentUploader {
         let uploader = Self {
             egress: egress.id.clone(),
             path_check: Some(path_check.clone()),
-            bucket: buckets.get(&export.bucket)?.clone(),
+            writer: SegmentWriter::new(buckets.get(&export.bucket)?.clone(), export),
             folder: recordings.config().folder.clone(),
             piece_prefix: piece_prefix(&egress.spec.recording.as_ref()?.names, &egress.id),
             may_resume: egress.state != EgressState::Starting,
             is_first_holder: egress.state == EgressState::Starting,
-            playlist: SegmentPlaylist::new(export.duration),
             listed: 0,
             current: None,
-            export,
         };
         let stop = CancellationToken::new();
         spawn::task(stop.clone().run_until_cancelled_owned(uploader.run()));
@@ -103,23 +88,20 @@ impl SegmentUploader {
 
     async fn catch_up(&mut self) -> io::Result<()> {
         if let Some(check) = &self.path_check {
-            let checked = check.run(&self.export.bucket, &self.bucket, None).await?;
+            let checked = check.run(&self.writer.export.bucket, &self.writer.bucket, None).await?;
             if let Some(export) = checked.exports.segments {
-                self.export = export;
+                self.writer.export = export;
             }
             self.path_check = None;
         }
         if self.may_resume {
-            let stored = segments::read_growing(&self.bucket, &self.export, &self.egress).await?;
-            if let Some(stored) = stored {
-                self.playlist = stored;
-            }
+            self.writer.resume(&self.egress).await?;
             self.may_resume = false;
         }
 
         // The name is read first: a piece that has lost it has all its fragments.
         let growing = self.growing_name().await?;
-        let is_growing = self.current.as_ref().map(|current| &current.name) == growing.as_ref();
+        let is_growing = self.current.as_ref().map(|(name, _)| name) == growing.as_ref();
         self.upload_segments(is_growing).await?;
         if !is_growing {
             self.current = match growing {
@@ -145,56 +127,33 @@ impl SegmentUploader {
     }
 
     /// `None`: its head is not written yet, or it has just been finished.
-    async fn open(&self, name: String) -> Option<FollowedPiece> {
+    async fn open(&self, name: String) -> Option<(String, SegmentedPiece)> {
         let file = fs::File::open(self.folder.join(&name)).await.ok()?.into_std().await;
         let piece = spawn::blocking(move || Piece::open(file)).await.ok()?.ok()?;
-        let is_first = self.is_first_holder && self.playlist.pieces() == 0;
-        Some(FollowedPiece { name, piece: Arc::new(piece), is_first, index: None, uploaded: 0 })
+        let is_first = self.is_first_holder && self.writer.playlist.pieces() == 0;
+        Some((name, SegmentedPiece::new(piece, is_first)))
     }
 
     async fn upload_segments(&mut self, is_growing: bool) -> io::Result<()> {
-        let Self { current: Some(current), export, bucket, playlist, .. } = self else {
-            return Ok(());
-        };
-        let piece = Arc::clone(&current.piece);
-        let known = current.index.take();
-        let index = spawn::blocking(move || piece.index(known)).await??;
-        let segments = if is_growing {
-            index.whole_segments_of(export.duration)
-        } else {
-            index.segments_of(export.duration)
-        };
-        let head = 0..index.known().0.len;
-        current.index = Some(index);
+        let Some((_, piece)) = &mut self.current else { return Ok(()) };
+        let mut segments = piece.segments(self.writer.export.duration, is_growing).await?;
+        let allowed = piece.uploaded + SEGMENTS_MAX.saturating_sub(self.writer.playlist.segments());
+        let is_full = segments.len() > allowed;
+        segments.truncate(allowed);
 
-        let start = segments.first().map(|first| LogTime(first.wall_ms));
-        let later = start.filter(|_| !current.is_first);
-        for segment in segments.iter().skip(current.uploaded) {
-            if playlist.segments() >= SEGMENTS_MAX {
-                return Err(io::Error::other(format!("there are {SEGMENTS_MAX} segments")));
-            }
-            let init = (current.uploaded == 0).then(|| export.init_path(later));
-            let path = export.segment_path(later, current.uploaded, LogTime(segment.wall_ms));
-            if let Some(init) = &init {
-                upload(bucket, &export.key(init), &current.piece, head.clone()).await?;
-            }
-            upload(bucket, &export.key(&path), &current.piece, segment.bytes.clone()).await?;
-
-            if let Some(init) = &init {
-                playlist.begin_piece(init);
-            }
-            playlist.push(&path, segment);
-            current.uploaded += 1;
+        self.writer.upload(piece, segments, 1).await?;
+        if is_full {
+            return Err(io::Error::other(format!("there are {SEGMENTS_MAX} segments")));
         }
         Ok(())
     }
 
     async fn upload_playlists(&mut self) -> io::Result<()> {
-        if self.listed == self.playlist.segments() {
-            return Ok(());
+        let segments = self.writer.playlist.segments();
+        if self.listed != segments {
+            self.writer.store_growing(&self.egress).await?;
+            self.listed = segments;
         }
-        segments::store_growing(&self.bucket, &self.export, &self.egress, &self.playlist).await?;
-        self.listed = self.playlist.segments();
         Ok(())
     }
 }
@@ -203,17 +162,6 @@ impl SegmentUploader {
 fn piece_prefix(names: &str, egress: &EgressId) -> String {
     let application = names.split_once("{taskId}").map_or("", |(before, _)| before);
     format!("{application}{egress}-")
-}
-
-async fn upload(
-    bucket: &Bucket,
-    key: &str,
-    piece: &Arc<Piece>,
-    range: Range<u64>,
-) -> io::Result<()> {
-    let piece = Arc::clone(piece);
-    let bytes = spawn::blocking(move || piece.read(range)).await??;
-    bucket.put_bytes(key, bytes.into(), "video/mp4").await
 }
 
 #[cfg(test)]

@@ -22,7 +22,6 @@ use crate::pages::{
 };
 
 const LOOK_EVERY: Duration = Duration::from_millis(250);
-const TASK_WAIT: Duration = Duration::from_secs(30);
 
 impl Host {
     /// The last row of a recording that has ended. An error is one that may pass.
@@ -89,15 +88,11 @@ impl Host {
         };
         let Some(export) = export else { return Ok(None) };
         let (tasks, id) = (&self.parts.tasks, id::derived("TK", &[row.page.id.as_bytes()]));
-        let created =
-            tasks.create_follow_up(&row.scope, &id, export_task(&row.page, asset, export)).await;
-        let mut task = created.map(|(task, _)| task);
-        while task
-            .as_ref()
-            .is_ok_and(|it| matches!(it.state, TaskState::Waiting | TaskState::Running))
-        {
-            task = tasks.wait(&row.scope, &id, TASK_WAIT).await;
-        }
+        let new = export_task(&row.page, asset, export);
+        let task = match tasks.create_follow_up(&row.scope, &id, new).await {
+            Ok((task, _)) => tasks.until_ended(&row.scope, task).await,
+            Err(error) => Err(error),
+        };
         let task = match task {
             Ok(task) => task,
             Err(error) if error.retry() == Retry::Never && error.status().is_client_error() => {

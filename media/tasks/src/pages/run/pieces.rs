@@ -1,8 +1,9 @@
 //! Writes the pieces of a recording, and stores each as an original of its asset.
 
-use std::{io::SeekFrom, path::PathBuf, time::Duration};
+use std::{io, path::PathBuf, time::Duration};
 
 use live_core::record::Step;
+use live_origin::record::finalize;
 use media_library::{Change, Library, api::id, blobs::Blobs};
 use media_model::{
     Fault, FaultKind,
@@ -10,10 +11,11 @@ use media_model::{
     unit::Seconds,
 };
 use media_sandbox::Workspace;
+use platform_runtime::spawn;
 use proto::error::ErrorCode;
 use tokio::{
     fs::{self, File},
-    io::{AsyncSeekExt as _, AsyncWriteExt as _},
+    io::AsyncWriteExt as _,
     sync::{mpsc, watch},
     time::sleep,
 };
@@ -95,24 +97,26 @@ impl PieceWriter {
         let mut open = None;
         while let Some(step) = steps.recv().await {
             let path = self.workspace.path(format!("{}.mp4", at.as_millis()));
-            match (step, &mut open) {
-                (Step::Open(_), _) => open = Some(File::create(path).await?),
-                (Step::Write(bytes), Some(file)) => {
+            match step {
+                Step::Open(_) => open = Some(File::create(path).await?),
+                Step::Write(bytes) => {
+                    let Some(file) = &mut open else { continue };
                     self.workspace.sandbox().require_room()?;
                     file.write_all(&bytes).await?;
                 }
-                (Step::Close(end), Some(file)) => {
-                    file.write_all(&end.index).await?;
-                    file.seek(SeekFrom::Start(end.lasts_at)).await?;
-                    file.write_all(&end.lasts_ms.to_be_bytes()).await?;
+                Step::Close(end) => {
+                    let Some(mut file) = open.take() else { continue };
+                    // The last write reports its failure only here.
                     file.flush().await?;
-                    open = None;
+                    let file = file.into_std().await;
+                    let lasts = Duration::from_millis(end.lasts_ms.max(1).into());
+                    let finishing = spawn::blocking(move || finalize(&file, &end));
+                    finishing.await.map_err(io::Error::other)??;
                     finished.try_send(Piece { path, at }).map_err(|_| {
                         Fault::new(FaultKind::Unreachable, "the storage does not keep up")
                     })?;
-                    at += Duration::from_millis(end.lasts_ms.max(1).into());
+                    at += lasts;
                 }
-                (Step::Write(_) | Step::Close(_), None) => {}
             }
         }
         Ok(())
