@@ -14,53 +14,38 @@
 
 mod api;
 pub mod backup;
-mod backup_locations;
-mod backup_routes;
 mod build_info;
-mod cancellation;
 mod client;
 pub mod commands;
 mod export_key;
-mod faults;
 pub mod health;
 pub mod join;
-mod log_time;
 mod model;
-mod monitor;
-mod monitor_routes;
 mod output;
 mod process;
-mod regions;
-mod routes;
 mod site;
-mod status_command;
-pub mod storage_commands;
-mod storage_routes;
 mod survey;
 mod upgrade;
-mod upkeep;
-mod upkeep_commands;
-mod upkeep_routes;
-mod webhook_routes;
 
 pub use self::{
-    api::{endpoints, read_body},
+    api::{endpoints, log_time::reset_time, nodes::Admin, read_body},
     build_info::BuildInfo,
     client::Client,
-    faults::FAULT_KINDS,
-    log_time::reset_time,
+    commands::{
+        status::{StatusCommand, Unwell},
+        storage as storage_commands,
+        upkeep::{compact, scrub},
+    },
     model::{AddNodeRequest, EngineStatus},
-    monitor::{MetricsProbe, Monitor},
     output::say,
     process::{
-        ConfigurationProbe, EnginesProbe, Process, ReadinessProbe, round_trips_between,
-        site_report_of,
+        ConfigurationProbe, EnginesProbe, Process, ReadinessProbe,
+        faults::FAULT_KINDS,
+        monitor::{MetricsProbe, Monitor},
+        round_trips_between, site_report_of,
+        upkeep::{EraseFiles, NodeFiles, Upkeep, UpkeepSettings},
     },
-    routes::Admin,
     site::{Coordinates, Site, SiteReport},
-    status_command::{StatusCommand, Unwell},
     survey::notices_of_parts,
     upgrade::Upgrade,
-    upkeep::{EraseFiles, NodeFiles, Upkeep, UpkeepSettings},
-    upkeep_commands::{compact, scrub},
 };

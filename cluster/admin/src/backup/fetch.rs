@@ -11,8 +11,8 @@ use tokio::time::{Instant, sleep, timeout};
 use super::{encoding::Encoded, reader::SharedFile, rows::Inventory, writer::Writer};
 use crate::{
     client::{ANSWER_WITHIN, Client, refusal},
+    commands::storage,
     output::{Progress, megabytes, quantity},
-    storage_commands,
 };
 
 /// Objects that are copied at once.
@@ -80,7 +80,7 @@ pub(super) async fn has_unsaved_recordings(target: &Client) -> anyhow::Result<bo
     let mut fewest: BTreeMap<u16, u64> = BTreeMap::new();
 
     loop {
-        for node in storage_commands::status(target).await?.nodes {
+        for node in storage::status(target).await?.nodes {
             let unsaved = node.report.map_or(0, |report| report.unsaved);
             let known = fewest.entry(node.node).or_insert(unsaved);
             *known = unsaved.min(*known);

@@ -17,7 +17,7 @@ use super::{
     warn,
 };
 use crate::{
-    backup_locations::{KnownLocation, KnownLocations, LocationReport, PATH},
+    api::backup_locations::{KnownLocation, KnownLocations, LocationReport, PATH},
     client::{ANSWER_WITHIN, Client},
     model::Status,
     output::say,

@@ -15,7 +15,7 @@ use state_cluster::objects::{self, Collection, Object, Part, PartName};
 
 use super::{encoding::Encoding, local_file::LocalFile, position::Position, reader::SharedFile};
 use crate::{
-    backup_routes::CONFIRMED_HEADER,
+    api::backup::CONFIRMED_HEADER,
     client::Client,
     output::{Progress, megabytes, quantity},
 };

@@ -1,7 +1,10 @@
 //! A node's process: its program, its readiness, and requests to restart it.
 
+pub(crate) mod faults;
+pub(crate) mod monitor;
 mod on_disk;
 mod rpc;
+pub(crate) mod upkeep;
 
 use std::{
     env,
@@ -24,16 +27,13 @@ use tokio::{
     time::timeout,
 };
 
-use self::on_disk::OnDisk;
 pub use self::rpc::{round_trips_between, site_report_of};
+use self::{faults::NodeFaults, monitor::Monitor, on_disk::OnDisk, upkeep::Upkeep};
 use crate::{
     build_info::BuildInfo,
-    faults::NodeFaults,
     health::verdict::{Fault, Vitals},
     model::{EngineStatus, ProcessStatus, Supervisor},
-    monitor::Monitor,
     site::{Site, SiteReport},
-    upkeep::Upkeep,
 };
 
 const CONTROL_LOOP_WITHIN: Duration = Duration::from_secs(3);

@@ -17,8 +17,8 @@ use crate::{
         verdict::{Fault, Vitals},
     },
     model::ProcessStatus,
+    process::upkeep::model::{UpkeepRefusal, UpkeepRun, UpkeepStatus, UpkeepTask},
     site::SiteReport,
-    upkeep::model::{UpkeepRefusal, UpkeepRun, UpkeepStatus, UpkeepTask},
 };
 
 const ANSWER_WITHIN: Duration = Duration::from_secs(5);

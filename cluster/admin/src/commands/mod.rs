@@ -1,5 +1,9 @@
 //! Operator commands, which print their outcome.
 
+pub(crate) mod status;
+pub mod storage;
+pub(crate) mod upkeep;
+
 use std::{convert::Infallible, io::Write as _, path::Path, time::Duration};
 
 use anyhow::bail;

@@ -18,9 +18,8 @@ use state_cluster::backups::{self, BackupCommand, BackupLocation, Backups, Locat
 
 use crate::{
     Admin,
-    api::{AdminApi, read_body},
+    api::{AdminApi, nodes::malformed, read_body},
     model::LastBackup,
-    routes::malformed,
 };
 
 pub(crate) const PATH: &str = "/v1/backup/locations";

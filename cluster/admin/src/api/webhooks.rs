@@ -18,7 +18,10 @@ use state_machine::outbox::{
     set_aside::{self, SetAside},
 };
 
-use crate::{Admin, api::AdminApi, routes::malformed};
+use crate::{
+    Admin,
+    api::{AdminApi, nodes::malformed},
+};
 
 /// The events of one page.
 const PAGE_MAX: usize = 100;

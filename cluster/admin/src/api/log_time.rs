@@ -12,7 +12,12 @@ use reqwest::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Admin, api::AdminApi, client::Client, output::say, routes::unchanged};
+use crate::{
+    Admin,
+    api::{AdminApi, nodes::unchanged},
+    client::Client,
+    output::say,
+};
 
 const RESET_PATH: &str = "/v1/time/reset";
 const RESET: Endpoint<Caller> = Endpoint::post(

@@ -16,13 +16,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Admin,
-    api::AdminApi,
+    api::{AdminApi, nodes::malformed},
     health::{
         figures::{Series, Window},
         verdict::Verdict,
     },
     model::LastBackup,
-    routes::malformed,
     survey::{COUNTED_WITHIN, Survey},
 };
 

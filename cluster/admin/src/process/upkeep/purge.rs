@@ -10,10 +10,7 @@ use std::{
 use anyhow::Context as _;
 use cluster_log::Subscription;
 use proto::{backoff::Backoff, error::NodeError, id::NodeId, time::LogTime};
-use state_chat::{
-    erasures,
-    erasures::{ErasureCommand, Erasures},
-};
+use state_chat::erasures::{self, ErasureCommand, Erasures};
 use tokio::time::{sleep, timeout};
 
 use super::{

@@ -1,5 +1,16 @@
 //! What the endpoints of the admin API share, and all of them together.
 
+pub(crate) mod backup;
+pub(crate) mod backup_locations;
+mod cancellation;
+mod health;
+pub(crate) mod log_time;
+pub(crate) mod nodes;
+mod regions;
+mod storage;
+mod upkeep;
+mod webhooks;
+
 use std::sync::Arc;
 
 use axum::{
@@ -12,10 +23,7 @@ use cluster_http::{
 };
 use serde_json::{Map, Value};
 
-use crate::{
-    Admin, backup_routes, log_time, monitor_routes, regions, routes, storage_routes, upkeep_routes,
-    webhook_routes,
-};
+use crate::Admin;
 
 /// The largest body of an operator's request, in bytes. All have a few short fields.
 const BODY_BYTES_MAX: usize = 64 << 10;
@@ -32,13 +40,13 @@ pub(crate) struct AdminApi {
 pub fn endpoints(admin: Arc<Admin>) -> Endpoints<()> {
     let authenticator = Authenticator::new(admin.keys.clone(), admin.log.clone());
     let public = regions::endpoints(admin.cluster.clone(), Arc::clone(&admin.process));
-    routes::endpoints()
-        .merge(upkeep_routes::endpoints())
+    nodes::endpoints()
+        .merge(upkeep::endpoints())
         .merge(log_time::endpoints())
-        .merge(monitor_routes::endpoints())
-        .merge(backup_routes::endpoints())
-        .merge(storage_routes::endpoints())
-        .merge(webhook_routes::endpoints())
+        .merge(health::endpoints())
+        .merge(backup::endpoints())
+        .merge(storage::endpoints())
+        .merge(webhooks::endpoints())
         .with_state(AdminApi { admin, authenticator })
         .merge(public)
 }

@@ -30,10 +30,13 @@ use state_cluster::backups::{BackupCommand, Backups, StoredBackup};
 
 use crate::{
     Admin,
-    api::{AdminApi, read_body},
-    cancellation::{WhileAwaited, run_while_awaited},
+    api::{
+        AdminApi,
+        cancellation::{WhileAwaited, run_while_awaited},
+        nodes::{RETRY_AFTER, malformed, refused},
+        read_body,
+    },
     model::{BackupReport, LastBackup},
-    routes::{RETRY_AFTER, malformed, refused},
 };
 
 /// `true` if the rows have every write that was acknowledged before the request.
@@ -72,7 +75,7 @@ pub(crate) fn endpoints() -> Endpoints<AdminApi> {
     Endpoints::default()
         .serve(ROWS, rows)
         .serve(RECORD, record)
-        .merge(crate::backup_locations::endpoints())
+        .merge(super::backup_locations::endpoints())
 }
 
 impl LastBackup {

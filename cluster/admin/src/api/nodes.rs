@@ -31,11 +31,9 @@ use crate::{
         AddNodeRequest, Advice, Job, Jobs, LevelStatus, Levels, Node, RestartQuery, Status,
         VoterChange,
     },
-    monitor::Monitor,
-    process::Process,
+    process::{Process, monitor::Monitor, upkeep::Upkeep},
     survey::Survey,
     upgrade::check_restart,
-    upkeep::Upkeep,
 };
 
 /// The status is most needed when a disk hangs, so it does without the rows after this long.

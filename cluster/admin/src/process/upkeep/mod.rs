@@ -33,7 +33,7 @@ use self::{
     model::{UpkeepOutcome, UpkeepRefusal, UpkeepRun, UpkeepStatus, UpkeepTask},
     schedule::ScrubSchedule,
 };
-use crate::{Process, faults::describe};
+use crate::{Process, process::faults::describe};
 
 /// Steps of a compaction that wait to be noted. It has about four.
 const STEPS_QUEUED_MAX: usize = 16;

@@ -18,9 +18,11 @@ use proto::{
 
 use crate::{
     Admin,
-    api::{AdminApi, answers_accepted},
-    routes::{RETRY_AFTER, malformed, refused},
-    upkeep::model::{UpkeepRefusal, UpkeepRun, UpkeepStatus, UpkeepTask},
+    api::{
+        AdminApi, answers_accepted,
+        nodes::{RETRY_AFTER, malformed, refused},
+    },
+    process::upkeep::model::{UpkeepRefusal, UpkeepRun, UpkeepStatus, UpkeepTask},
 };
 
 const SCRUB: Endpoint<Caller> = Endpoint::post(

@@ -7,12 +7,11 @@ use reqwest::Method;
 use tokio::time::{Instant, sleep};
 
 use crate::{
+    api::nodes::RETRY_AFTER,
     client::{ANSWER_WITHIN, Client, refusal},
-    commands::is_in_progress,
+    commands::{is_in_progress, storage},
     output::{megabytes, say},
-    routes::RETRY_AFTER,
-    storage_commands,
-    upkeep::model::{UpkeepOutcome, UpkeepRun, UpkeepStatus, UpkeepTask},
+    process::upkeep::model::{UpkeepOutcome, UpkeepRun, UpkeepStatus, UpkeepTask},
 };
 
 const LOOK_EVERY: Duration = Duration::from_millis(250);
@@ -37,7 +36,7 @@ enum NodeResult {
 /// The node does not answer or refuses, damage is left, or a node could not be checked.
 pub async fn scrub(target: &Client) -> anyhow::Result<()> {
     // The stored files come first, because damaged rows may stop the node that is asked.
-    let stored = storage_commands::scrub(target).await;
+    let stored = storage::scrub(target).await;
     match (stored, on_every_node(target, UpkeepTask::Scrub).await) {
         (Ok(()), Ok(())) => say("every node is scrubbed, and no damage is left"),
         (Err(stored), Err(nodes)) if stored.to_string() != nodes.to_string() => {

@@ -30,11 +30,13 @@ use tokio::time::{Instant, sleep};
 
 use crate::{
     Admin,
-    api::{AdminApi, answers_accepted},
+    api::{
+        AdminApi, answers_accepted,
+        nodes::{RETRY_AFTER, malformed, refused, unchanged},
+    },
     export_key::{self, is_media, is_own},
     model::{ScrubStarted, UploadedPage, UploadedRecording},
     output::listed,
-    routes::{RETRY_AFTER, malformed, refused, unchanged},
 };
 
 /// How long a request to remove a node waits for its hand-over, before it reports the progress.
