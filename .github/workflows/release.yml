@@ -1,4 +1,4 @@
-# A tag makes a release; see "Making a release" in CONTRIBUTING.md.
+# A tag makes a release; see docs/releasing.md.
 name: Release
 
 on:

@@ -14,7 +14,7 @@ const SHARE_MIN = 1 / 3;
 
 const ADVICE =
   "Remove the added work, or raise the budget in tests/counts/budgets.mjs and say why in the commit. Lower a budget " +
-  'that has become loose. CONTRIBUTING.md says more, under "The budgets of the hot paths".';
+  'that has become loose. docs/reference/code.md says more, under "The budgets of the hot paths".';
 
 for (const [name, path] of Object.entries(PATHS)) {
   scenario(`${path.unit} stays within its budgets`, {}, async () => {

@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// Megabytes of code, a little above the last measurement. Before you raise it, see "The size of
-/// the code" in CONTRIBUTING.md.
+/// the code" in docs/reference/code.md.
 const MEGABYTES_MAX: u64 = 173;
 /// The beginning of the compiler's version with which the budget was measured, on x86-64.
 const MEASURED_WITH: &str = "rustc 1.100.";
@@ -38,7 +38,7 @@ pub(crate) fn check() -> Result<()> {
     say(&format!("size: {megabytes} MB of code, of at most {budget}"));
     ensure!(
         megabytes <= budget,
-        "the program has outgrown its budget: see \"The size of the code\" in CONTRIBUTING.md"
+        "the program has outgrown its budget: see \"The size of the code\" in docs/reference/code.md"
     );
     Ok(())
 }
