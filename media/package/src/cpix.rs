@@ -1,7 +1,7 @@
 //! Requests for content keys and their answers: CPIX documents, as SPEKE 1 and 2 use them.
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
-use live_core::hls::Tag;
+use live_core::hls::{KeyInfo, Tag};
 use media_model::encryption::{DrmSystem, EncryptionScheme};
 use quick_xml::events::{BytesStart, Event};
 
@@ -287,16 +287,16 @@ impl Entry {
                 )
             }
         };
-        let usual = || {
-            let (method, id) = (hls_method(scheme), u128::from_be_bytes(id.0));
-            let id = if system == DrmSystem::Widevine {
-                format!(",KEYID=0x{id:032x}")
-            } else {
-                String::new()
-            };
-            format!(r#"METHOD={method},URI="{url}"{id},KEYFORMAT="{format}",KEYFORMATVERSIONS="1""#)
+        let usual = KeyInfo {
+            method: hls_method(scheme),
+            uri: &url,
+            iv: None,
+            id: (system == DrmSystem::Widevine).then_some(u128::from_be_bytes(id.0)),
+            format: Some(&format),
+            format_version: Some(1),
         };
-        let hls_attributes = self.key_tag().map_or_else(usual, |tag| tag.value.to_owned());
+        let hls_attributes =
+            self.key_tag().map_or_else(|| usual.attributes(), |tag| tag.value.to_owned());
         Some(Signalling { system, pssh: pssh.to_vec(), hls_attributes })
     }
 }

@@ -5,7 +5,8 @@
 //! playlist is a pure function of the state. [`LiveEdge::availability`] decides whether a playlist
 //! request must block. [`ViewerEstimate`] counts viewers. A [`Follower`] keeps a rendition in step
 //! with its source. [`read_playlist`] reads the playlists of other servers, which a pull follows
-//! with a [`PlaylistReader`] and a [`Pacer`]. [`Tag`] is for every reader of playlists.
+//! with a [`PlaylistReader`] and a [`Pacer`]. [`Tag`] is for every reader of playlists, and
+//! [`PlaylistWriter`] for every writer.
 //!
 //! Segments start with key frames as long as these arrive in time. Parts are offered while a frame
 //! arrives at least every [`STEP_US_MAX`] microseconds; sparser frames cannot be cut into
@@ -24,6 +25,7 @@ mod segmenter;
 mod still_picture;
 mod tag;
 mod viewer_estimate;
+mod writer;
 
 use std::time::Duration;
 
@@ -38,6 +40,7 @@ pub use self::{
     segmenter::{File, Segmenter},
     tag::Tag,
     viewer_estimate::ViewerEstimate,
+    writer::{Alternative, Decimal, KeyInfo, Line, PlaylistWriter, StreamInfo},
 };
 
 /// How long segments are by default.

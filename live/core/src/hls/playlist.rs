@@ -1,19 +1,15 @@
-//! HLS playlist rendering: multivariant and media playlists.
-
-use std::fmt::Write as _;
+//! What the multivariant and media playlists of a live stream hold.
 
 use serde::{Deserialize, Serialize};
 
-use super::{
-    PART_US, Segmenter,
-    segment::{Part, Segment},
-};
-use crate::utc::Utc;
+use super::{Decimal, Line, PART_US, PlaylistWriter, Segmenter, StreamInfo, segment::Segment};
 
 /// Parts are named for segments that are at most this many target durations old (rfc8216bis 6.2.2).
 const PARTS_TARGETS: u64 = 3;
 /// Room for the lines of a segment.
 const LINES_BYTES: usize = 64;
+/// Room for a multivariant playlist with one variant.
+const VARIANT_BYTES: usize = 256;
 
 /// A rendition of a stream in a multivariant playlist. It has the stream's own audio.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -36,7 +32,7 @@ impl Segmenter {
     /// yet.
     #[must_use]
     pub fn main_playlist(&self, stream: &str, carried: &str) -> Option<String> {
-        self.multivariant(&format!("{stream}/"), 0, carried)
+        self.multivariant(&format!("{stream}/"), 0, carried).map(PlaylistWriter::finish)
     }
 
     /// The multivariant playlist served at `{stream}/all.m3u8`: the stream, then its renditions.
@@ -49,14 +45,23 @@ impl Segmenter {
         let codecs = &self.listed().last()?.init.head.codecs;
         let audio = codecs.find(',').and_then(|comma| codecs.get(comma..)).unwrap_or("");
         for Variant { name, width, height, peak_bps, codec } in variants {
-            let _ = write!(out, "#EXT-X-STREAM-INF:BANDWIDTH={peak_bps},CODECS=\"{codec}{audio}\"");
-            let _ = writeln!(out, ",RESOLUTION={width}x{height}");
-            let _ = writeln!(out, "{name}/index.m3u8{}", QuerySuffix(carried));
+            let info = StreamInfo {
+                peak_bps: *peak_bps,
+                codecs: Some(&format_args!("{codec}{audio}")),
+                resolution: Some((*width, *height)),
+                ..StreamInfo::default()
+            };
+            out.push(Line::Variant(&info, &format_args!("{name}/index.m3u8")));
         }
-        Some(out)
+        Some(out.finish())
     }
 
-    fn multivariant(&self, folder: &str, least_bps: u64, carried: &str) -> Option<String> {
+    fn multivariant<'a>(
+        &self,
+        folder: &str,
+        least_bps: u64,
+        carried: &'a str,
+    ) -> Option<PlaylistWriter<'a>> {
         let init = &self.listed().last()?.init;
         let (mut bits, mut us) = (0, 0);
         for segment in self.listed() {
@@ -64,15 +69,16 @@ impl Segmenter {
             us += segment.us;
         }
         let average = bits * 1_000_000 / us.max(1);
-        let mut out = String::from("#EXTM3U\n#EXT-X-VERSION:9\n#EXT-X-STREAM-INF:");
-        let peak = self.peak_bps.max(average).max(least_bps);
-        let _ = write!(out, "BANDWIDTH={peak},AVERAGE-BANDWIDTH={}", average.max(least_bps));
-        let _ = write!(out, ",CODECS=\"{}\"", init.head.codecs);
-        if let Some(video) = init.tracks.video.as_ref().filter(|video| video.width > 0) {
-            let (width, height) = init.orientation.upright_size((video.width, video.height));
-            let _ = write!(out, ",RESOLUTION={width}x{height}");
-        }
-        let _ = writeln!(out, "\n{folder}index.m3u8{}", QuerySuffix(carried));
+        let video = init.tracks.video.as_ref().filter(|video| video.width > 0);
+        let info = StreamInfo {
+            peak_bps: self.peak_bps.max(average).max(least_bps),
+            average_bps: Some(average.max(least_bps)),
+            codecs: Some(&init.head.codecs),
+            resolution: video.map(|it| init.orientation.upright_size((it.width, it.height))),
+            ..StreamInfo::default()
+        };
+        let mut out = PlaylistWriter::new(String::with_capacity(VARIANT_BYTES), carried);
+        out.extend([Line::Start(9), Line::Variant(&info, &format_args!("{folder}index.m3u8"))]);
         Some(out)
     }
 
@@ -83,9 +89,8 @@ impl Segmenter {
         let target_s = self.target_s?;
         let first = self.listed().next()?;
         let open = self.open.as_ref().filter(|open| open.offers_parts);
-        let mut out =
-            String::with_capacity(1_024 + self.segments.len() * (LINES_BYTES + carried.len()));
-        let _ = writeln!(out, "#EXTM3U\n#EXT-X-VERSION:9\n#EXT-X-TARGETDURATION:{target_s}");
+        let bytes = 1_024 + self.segments.len() * (LINES_BYTES + carried.len());
+        let mut out = PlaylistWriter::new(String::with_capacity(bytes), carried);
         let edge_us =
             self.open.as_ref().or_else(|| self.segments.back()).map_or(0, |last| last.begins.0);
         let parts_from = edge_us.saturating_sub(PARTS_TARGETS * target_s * 1_000_000);
@@ -94,99 +99,61 @@ impl Segmenter {
         };
         // The head is the same in all playlists of a stream (rfc8216bis 6.2.1), whatever its frames
         // do.
-        out.push_str("#EXT-X-SERVER-CONTROL:CAN-BLOCK-RELOAD=YES");
-        if self.has_parts == Some(true) {
-            let (part, back) = (Seconds(PART_US), Seconds(3 * PART_US));
-            let _ = write!(out, ",PART-HOLD-BACK={back}\n#EXT-X-PART-INF:PART-TARGET={part}");
-        }
-        let _ = writeln!(out, "\n#EXT-X-MEDIA-SEQUENCE:{}", first.number);
-        let _ = writeln!(out, "#EXT-X-DISCONTINUITY-SEQUENCE:{}", self.discontinuity_sequence);
+        out.extend([
+            Line::Start(9),
+            Line::TargetDuration(target_s),
+            Line::ServerControl { has_parts: self.has_parts == Some(true) },
+            Line::MediaSequence(first.number),
+            Line::DiscontinuitySequence(self.discontinuity_sequence),
+        ]);
+
+        let session = &self.session;
         let mut before = None;
         for segment in self.listed() {
-            self.write_front(&mut out, segment, before, carried);
+            write_front(&mut out, segment, before);
             if names_parts(segment) {
-                self.write_parts(&mut out, segment, carried);
+                self.write_parts(&mut out, segment);
             }
-            let (session, number) = (&self.session, segment.number);
-            let _ = writeln!(
-                out,
-                "#EXTINF:{},\n{session}-{number}.m4s{}",
-                Seconds(segment.us),
-                QuerySuffix(carried)
-            );
+            let uri = format_args!("{session}-{}.m4s", segment.number);
+            out.push(Line::Segment(Decimal::ShortMicros(segment.us), &uri));
             before = Some(segment);
         }
         if let Some(open) = open {
-            self.write_front(&mut out, open, before, carried);
-            self.write_parts(&mut out, open, carried);
-            let (session, number, part) = (&self.session, open.number, open.parts.len());
-            let name = format_args!("{session}-{number}.{part}.m4s");
-            let _ = writeln!(
-                out,
-                "#EXT-X-PRELOAD-HINT:TYPE=PART,URI=\"{name}{}\"",
-                QuerySuffix(carried)
-            );
+            write_front(&mut out, open, before);
+            self.write_parts(&mut out, open);
+            let next = format_args!("{session}-{}.{}.m4s", open.number, open.parts.len());
+            out.push(Line::PreloadHint(&next));
         } else if self.listed().any(names_parts) {
             // If a playlist with parts ends with a URI, hls.js takes that for the next segment's
             // too, and gives up when the next playlist names another.
-            out.push_str("# The next segment has no parts.\n");
+            out.push(Line::Comment("The next segment has no parts."));
         }
         if self.edge().ended {
-            out.push_str("#EXT-X-ENDLIST\n");
+            out.push(Line::End);
         }
-        Some(out)
+        Some(out.finish())
     }
 
-    /// What stands before a segment because it differs from the one before.
-    fn write_front(
-        &self,
-        out: &mut String,
-        segment: &Segment,
-        before: Option<&Segment>,
-        carried: &str,
-    ) {
-        if segment.discontinuity {
-            out.push_str("#EXT-X-DISCONTINUITY\n");
-        }
-        if before.is_none_or(|before| before.init.name != segment.init.name) {
-            let _ =
-                writeln!(out, "#EXT-X-MAP:URI=\"{}{}\"", segment.init.name, QuerySuffix(carried));
-        }
-        if before.is_none() || segment.dated || segment.discontinuity {
-            let _ =
-                writeln!(out, "#EXT-X-PROGRAM-DATE-TIME:{}", Utc::from_unix_ms(segment.wall_ms));
-        }
-    }
-
-    fn write_parts(&self, out: &mut String, segment: &Segment, carried: &str) {
-        for (index, Part { us, independent, .. }) in segment.parts.iter().enumerate() {
-            let (lasts, session, number) =
-                (Seconds((*us).min(PART_US)), &self.session, segment.number);
-            let name = format_args!("{session}-{number}.{index}.m4s");
-            let independent = if *independent { ",INDEPENDENT=YES" } else { "" };
-            let carried = QuerySuffix(carried);
-            let _ =
-                writeln!(out, "#EXT-X-PART:DURATION={lasts},URI=\"{name}{carried}\"{independent}");
+    fn write_parts(&self, out: &mut PlaylistWriter<'_>, segment: &Segment) {
+        for (index, part) in segment.parts.iter().enumerate() {
+            out.push(Line::Part {
+                duration: Decimal::ShortMicros(part.us.min(PART_US)),
+                uri: &format_args!("{}-{}.{index}.m4s", self.session, segment.number),
+                is_independent: part.independent,
+            });
         }
     }
 }
 
-/// Microseconds, written as seconds.
-#[derive(Clone, Copy)]
-struct Seconds(u64);
-
-impl std::fmt::Display for Seconds {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{}.{:05}", self.0 / 1_000_000, self.0 % 1_000_000 / 10)
+/// Writes the tags that a segment needs because it differs from the one before.
+fn write_front(out: &mut PlaylistWriter<'_>, segment: &Segment, before: Option<&Segment>) {
+    if segment.discontinuity {
+        out.push(Line::Discontinuity);
     }
-}
-
-/// A query behind a name, if there is one.
-#[derive(Clone, Copy)]
-struct QuerySuffix<'a>(&'a str);
-
-impl std::fmt::Display for QuerySuffix<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        if self.0.is_empty() { Ok(()) } else { write!(f, "?{}", self.0) }
+    if before.is_none_or(|before| before.init.name != segment.init.name) {
+        out.push(Line::Map { uri: &segment.init.name, bytes: None });
+    }
+    if before.is_none() || segment.dated || segment.discontinuity {
+        out.push(Line::Date(segment.wall_ms));
     }
 }

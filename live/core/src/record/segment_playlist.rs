@@ -2,14 +2,11 @@
 
 use std::{fmt::Write as _, time::Duration};
 
-use super::VodSegment;
-use crate::utc::Utc;
+use super::{VodSegment, vod_playlist::head};
+use crate::hls::{Decimal, Line, PlaylistWriter};
 
 /// The segments of a live playlist, as in LiveKit.
 const WINDOW_SEGMENTS: usize = 5;
-const MAP: &str = "#EXT-X-MAP:";
-const TARGET: &str = "#EXT-X-TARGETDURATION:";
-const END: &str = "#EXT-X-ENDLIST\n";
 
 /// The segments of a recording so far.
 #[derive(Debug)]
@@ -38,12 +35,13 @@ impl SegmentPlaylist {
     #[must_use]
     pub fn resume(text: &str, owner: &str) -> Option<Self> {
         let mut lines = text.strip_suffix(&signature(owner))?.split_inclusive('\n');
-        let target_s = lines.find_map(|line| line.strip_prefix(TARGET))?.trim().parse().ok()?;
+        let target = lines.find_map(|line| line.strip_prefix("#EXT-X-TARGETDURATION:"))?;
+        let target_s = target.trim().parse().ok()?;
         let mut playlist = Self { maps: Vec::new(), entries: Vec::new(), target_s };
 
         let mut entry = String::new();
         for line in lines {
-            if line.starts_with(MAP) {
+            if line.starts_with("#EXT-X-MAP:") {
                 playlist.maps.push(line.to_owned());
             } else if line.starts_with("#EXT-X-PROGRAM-DATE-TIME:") || line.starts_with("#EXTINF:")
             {
@@ -58,7 +56,7 @@ impl SegmentPlaylist {
 
     /// The segments from here on have the init segment at this relative path.
     pub fn begin_piece(&mut self, init: &str) {
-        self.maps.push(format!("{MAP}URI=\"{}\"\n", uri(init)));
+        self.maps.push(PlaylistWriter::text_of([Line::Map { uri: &uri(init), bytes: None }]));
     }
 
     /// Adds the segment at this relative path.
@@ -67,10 +65,11 @@ impl SegmentPlaylist {
         let rounded = segment.duration.saturating_add(Duration::from_millis(500));
         self.target_s = self.target_s.max(rounded.as_secs());
 
-        let date = Utc::from_unix_ms(segment.wall_ms);
-        let seconds = segment.duration.as_secs_f64();
-        let lines =
-            format!("#EXT-X-PROGRAM-DATE-TIME:{date}\n#EXTINF:{seconds:.3},\n{}\n", uri(path));
+        let seconds = Decimal::Rounded(segment.duration.as_secs_f64());
+        let lines = PlaylistWriter::text_of([
+            Line::Date(segment.wall_ms),
+            Line::Segment(seconds, &uri(path)),
+        ]);
         self.entries.push(Entry { piece: self.maps.len().saturating_sub(1), lines });
     }
 
@@ -89,13 +88,13 @@ impl SegmentPlaylist {
     /// The playlist of all segments, while more come. A comment names its `owner`.
     #[must_use]
     pub fn growing(&self, owner: &str) -> String {
-        self.text(0, "#EXT-X-PLAYLIST-TYPE:EVENT\n") + &signature(owner)
+        self.text(0, Line::Event, false) + &signature(owner)
     }
 
     /// The playlist of all segments, when no more come.
     #[must_use]
     pub fn finished(&self) -> String {
-        self.text(0, "#EXT-X-PLAYLIST-TYPE:VOD\n") + END
+        self.text(0, Line::Vod, true)
     }
 
     /// The live playlist, which has only the latest segments.
@@ -104,34 +103,29 @@ impl SegmentPlaylist {
         let first = self.entries.len().saturating_sub(WINDOW_SEGMENTS);
         let passed = self.entries.get(..=first).unwrap_or_default();
         let discontinuities = passed.chunk_by(|one, next| one.piece == next.piece).skip(1).count();
-        let tag = format!("#EXT-X-DISCONTINUITY-SEQUENCE:{discontinuities}\n");
-        self.text(first, &tag) + if has_ended { END } else { "" }
+        self.text(first, Line::DiscontinuitySequence(discontinuities as u64), has_ended)
     }
 
     /// The head with a further tag, and the segments from the `first` on.
-    fn text(&self, first: usize, tag: &str) -> String {
-        let target_s = self.target_s;
-        let mut text = format!(
-            "#EXTM3U\n#EXT-X-VERSION:7\n{TARGET}{target_s}\n#EXT-X-MEDIA-SEQUENCE:{first}\n\
-             {tag}#EXT-X-INDEPENDENT-SEGMENTS\n"
-        );
+    fn text(&self, first: usize, tag: Line<'_>, has_ended: bool) -> String {
+        let mut text = PlaylistWriter::text_of(head(self.target_s, first as u64, tag));
         let mut piece = None;
         for entry in self.entries.iter().skip(first) {
             if piece != Some(entry.piece) {
                 if piece.replace(entry.piece).is_some() {
-                    text.push_str("#EXT-X-DISCONTINUITY\n");
+                    text += &PlaylistWriter::text_of([Line::Discontinuity]);
                 }
                 text.push_str(self.maps.get(entry.piece).map_or("", String::as_str));
             }
             text.push_str(&entry.lines);
         }
-        text
+        text + &PlaylistWriter::text_of(has_ended.then_some(Line::End))
     }
 }
 
 /// The last line of a playlist that grows. Players ignore it (4.1).
 fn signature(owner: &str) -> String {
-    format!("# {}\n", uri(owner))
+    PlaylistWriter::text_of([Line::Comment(&uri(owner))])
 }
 
 /// A path with everything but its unreserved characters percent-encoded (RFC 3986 2.3).

@@ -1,14 +1,14 @@
 //! HLS VOD playlists for recordings (RFC 8216): segments are byte ranges of the recorded files.
 
-use std::{fmt::Write as _, ops::Range, time::Duration};
+use std::{ops::Range, time::Duration};
 
 use crate::{
+    hls::{Decimal, Line, PlaylistWriter},
     media::Time,
     mp4::{
         AUDIO_TRACK, Gaps, Index, VIDEO_TRACK,
         read::{FileHeader, Moof},
     },
-    utc::Utc,
 };
 
 /// What every playlist says is the longest segment, in seconds, as long as none is longer: it may
@@ -146,9 +146,8 @@ pub fn playlist(
     until_ms: u64,
     carried: &str,
 ) -> Option<String> {
-    let (mut text, mut target_s) = (String::new(), TARGET_S);
-    let query = if carried.is_empty() { String::new() } else { format!("?{carried}") };
-    let mut is_first = true;
+    let mut out = PlaylistWriter::new(String::new(), carried);
+    let mut target_s = TARGET_S;
     'files: for PlaylistFile { uri, chapters, grows } in files {
         let mut previous_end_ms = None;
         for (begins, ends, at, len) in chapters.segments(*grows) {
@@ -156,43 +155,40 @@ pub fn playlist(
             if end_ms <= from_ms || begin_ms >= until_ms {
                 continue;
             }
-            if text.len() >= PLAYLIST_BYTES_MAX {
+            if out.bytes() >= PLAYLIST_BYTES_MAX {
                 break 'files;
             }
             if previous_end_ms.is_none() {
-                if !is_first {
-                    text.push_str("#EXT-X-DISCONTINUITY\n");
+                if out.bytes() > 0 {
+                    out.push(Line::Discontinuity);
                 }
-                let head = chapters.head.len;
-                let _ = writeln!(text, "#EXT-X-MAP:URI=\"{uri}{query}\",BYTERANGE=\"{head}@0\"");
-                is_first = false;
+                out.push(Line::Map { uri, bytes: Some(chapters.head.len) });
             }
             if previous_end_ms != Some(begin_ms) {
-                let date = Utc::from_unix_ms(begin_ms);
-                let _ = writeln!(text, "#EXT-X-PROGRAM-DATE-TIME:{date}");
+                out.push(Line::Date(begin_ms));
             }
             previous_end_ms = Some(end_ms);
             let us = ends.since(begins);
             target_s = target_s.max(us.div_ceil(1_000_000));
-            let (seconds, rest) = (us / 1_000_000, us % 1_000_000);
-            let _ = writeln!(
-                text,
-                "#EXTINF:{seconds}.{rest:06},\n#EXT-X-BYTERANGE:{len}@{at}\n{uri}{query}"
-            );
+            out.push(Line::SegmentRange(Decimal::Micros(us), uri, at..at + len));
         }
     }
-    if is_first {
+    if out.bytes() == 0 {
         return None;
     }
     let ends_ms = |file: &PlaylistFile<'_>| file.chapters.wall_ms(file.chapters.ends, u64::MAX);
     // Files of two nodes may overlap.
     let latest = files.iter().max_by_key(|&file| ends_ms(file));
     let is_open = |file: &PlaylistFile<'_>| file.grows && ends_ms(file) < until_ms;
-    let grows = text.len() < PLAYLIST_BYTES_MAX
+    let grows = out.bytes() < PLAYLIST_BYTES_MAX
         && (files.last().is_some_and(is_open) || latest.is_some_and(is_open));
-    let (kind, end) = if grows { ("EVENT", "") } else { ("VOD", "#EXT-X-ENDLIST\n") };
-    let head = format!(
-        "#EXTM3U\n#EXT-X-VERSION:7\n#EXT-X-TARGETDURATION:{target_s}\n#EXT-X-MEDIA-SEQUENCE:0\n#EXT-X-PLAYLIST-TYPE:{kind}\n#EXT-X-INDEPENDENT-SEGMENTS\n"
-    );
-    Some(head + &text + end)
+    out.extend((!grows).then_some(Line::End));
+    let kind = if grows { Line::Event } else { Line::Vod };
+    Some(PlaylistWriter::text_of(head(target_s, 0, kind)) + &out.finish())
+}
+
+/// The head of a recording's playlist that begins with the segment `first`, with a further tag.
+pub(super) const fn head(target_s: u64, first: u64, tag: Line<'_>) -> [Line<'_>; 5] {
+    let target = Line::TargetDuration(target_s);
+    [Line::Start(7), target, Line::MediaSequence(first), tag, Line::IndependentSegments]
 }

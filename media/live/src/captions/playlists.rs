@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use live_core::hls::Tag;
+use live_core::hls::{Alternative, PlaylistWriter, Tag};
 
-const VARIANT: &str = "#EXT-X-STREAM-INF:";
 const END: &str = "#EXT-X-ENDLIST";
 /// The tags that only video has.
 const LEFT_OUT: [&str; 3] = ["#EXT-X-PART", "#EXT-X-PRELOAD-HINT", "#EXT-X-MAP"];
@@ -22,20 +21,20 @@ pub(super) struct Segment<'a> {
 /// The stream's multivariant playlist with a group of subtitles, for the folder below it. `query`
 /// is for the text track's playlist.
 pub(super) fn multivariant(source: &str, language: Option<&str>, query: &str) -> String {
-    let language = language.map(|tag| format!("LANGUAGE=\"{tag}\",")).unwrap_or_default();
-    let mut media = Some(format!(
-        "#EXT-X-MEDIA:TYPE=SUBTITLES,GROUP-ID=\"captions\",NAME=\"Captions\",{language}\
-         DEFAULT=YES,AUTOSELECT=YES,URI=\"index.m3u8{}{query}\"\n",
-        if query.is_empty() { "" } else { "?" }
-    ));
-    let rewritten = |line: &str| match line {
-        _ if line.starts_with(VARIANT) => {
-            format!("{}{line},SUBTITLES=\"captions\"\n", media.take().unwrap_or_default())
-        }
-        _ if line.starts_with('#') => format!("{line}\n"),
-        _ => format!("../{line}\n"),
+    let uri = format!("index.m3u8{}{query}", if query.is_empty() { "" } else { "?" });
+    let track = Alternative {
+        is_subtitles: true,
+        group: "captions",
+        name: "Captions".into(),
+        language: language.map(String::from),
+        is_default: true,
+        is_autoselected: true,
+        uri: Some(&uri),
+        ..Alternative::default()
     };
-    source.lines().map(rewritten).collect()
+    let playlist = PlaylistWriter::with_tracks(source, &[track]);
+    let folder = |line: &str| if line.starts_with('#') { "" } else { "../" };
+    playlist.lines().flat_map(|line| [folder(line), line, "\n"]).collect()
 }
 
 /// The text track's playlist: a file of WebVTT for each whole segment of the stream's.

@@ -1,11 +1,10 @@
 //! A static MPD (ISO/IEC 23009-1).
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
+use live_core::hls::Decimal;
 use media_model::encryption::DrmSystem;
 
-use super::{
-    Rendition, SegmentUrls, Subtitles, decimal, distinct, document, video_range::VideoRange,
-};
+use super::{Rendition, SegmentUrls, Subtitles, distinct, document, video_range::VideoRange};
 use crate::{
     Media, Segment, Signalling, Stream,
     protection::{pssh_data, scheme_name, system_id},
@@ -21,7 +20,8 @@ const TRANSFER: &str = "urn:mpeg:mpegB:cicp:TransferCharacteristics";
 #[must_use]
 pub fn mpd(renditions: &[Rendition<'_>], subtitles: &[Subtitles]) -> String {
     let streams = || renditions.iter().map(|rendition| rendition.stream);
-    let duration = decimal(streams().map(|stream| stream.track.end_ms()).max().unwrap_or(0));
+    let duration =
+        Decimal::Millis(streams().map(|stream| stream.track.end_ms()).max().unwrap_or(0));
     let is_listed =
         renditions.iter().any(|rendition| matches!(rendition.segment_urls, SegmentUrls::Listed(_)));
     let profile = if is_listed { "isoff-main" } else { "isoff-live" };

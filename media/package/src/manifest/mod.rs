@@ -129,11 +129,6 @@ impl Rendition<'_> {
     }
 }
 
-/// Thousandths as a decimal number.
-fn decimal(thousandths: u64) -> String {
-    format!("{}.{:03}", thousandths / 1_000, thousandths % 1_000)
-}
-
 /// The items without repetitions, in their order.
 fn distinct<T: PartialEq>(items: impl IntoIterator<Item = T>) -> Vec<T> {
     items.into_iter().fold(Vec::new(), |mut seen, item| {

@@ -1,5 +1,7 @@
 //! The audio tracks in the multivariant playlist of an HLS export (RFC 8216 section 4.3.4.1).
 
+use live_core::hls::{Alternative, PlaylistWriter};
+
 /// An audio track of an export.
 #[derive(Debug)]
 pub(crate) struct AudioRendition {
@@ -11,27 +13,17 @@ pub(crate) struct AudioRendition {
 
 /// A multivariant playlist whose variants offer these tracks. A single track needs no group.
 pub(crate) fn with_audio_group(playlist: String, tracks: &[AudioRendition]) -> String {
-    let variants_at = playlist.find("#EXT-X-STREAM-INF:").filter(|_| tracks.len() > 1);
-    let Some((head, variants)) = variants_at.map(|at| playlist.split_at(at)) else {
+    if tracks.len() < 2 {
         return playlist;
-    };
-
-    let mut lines = Vec::new();
-    for (position, AudioRendition { language, uri }) in tracks.iter().enumerate() {
-        let name = format!("{} {}", language.as_deref().unwrap_or("audio"), position + 1);
-        let is_default = if position == 0 { "YES" } else { "NO" };
-        let is_repeated = tracks.iter().take(position).any(|other| other.language == *language);
-        let is_automatic = if is_repeated { "NO" } else { "YES" };
-        let language =
-            language.as_ref().map(|tag| format!(",LANGUAGE=\"{tag}\"")).unwrap_or_default();
-        let uri = uri.as_ref().map(|uri| format!(",URI=\"{uri}\"")).unwrap_or_default();
-        lines.push(format!(
-            "#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=\"{name}\"{language},DEFAULT={is_default},AUTOSELECT={is_automatic}{uri}"
-        ));
     }
-    for line in variants.lines() {
-        let group = if line.starts_with("#EXT-X-STREAM-INF:") { ",AUDIO=\"audio\"" } else { "" };
-        lines.push(format!("{line}{group}"));
-    }
-    format!("{head}{}\n", lines.join("\n"))
+    let group = tracks.iter().enumerate().map(|(position, track)| Alternative {
+        group: "audio",
+        name: format!("{} {}", track.language.as_deref().unwrap_or("audio"), position + 1),
+        language: track.language.clone(),
+        is_default: position == 0,
+        is_autoselected: tracks.iter().take(position).all(|it| it.language != track.language),
+        uri: track.uri.as_deref(),
+        ..Alternative::default()
+    });
+    PlaylistWriter::with_tracks(&playlist, &group.collect::<Vec<_>>())
 }

@@ -1,9 +1,7 @@
 //! Playlists of HLS exports (RFC 8216).
 
-use std::fmt::Write as _;
-
 use aws_lc_rs::cipher::{AES_128, EncryptionContext, PaddedBlockEncryptingKey, UnboundCipherKey};
-use live_core::hls::Tag;
+use live_core::hls::{Decimal, KeyInfo, Line, PlaylistWriter, StreamInfo, Tag};
 use media_model::{Fault, FaultKind};
 
 use crate::number::whole;
@@ -24,14 +22,14 @@ impl Playlist {
 
     /// With this URI for its init segment. A key follows that, which leaves it clear.
     pub(crate) fn with_init_segment(&self, uri: &str, key: Option<SegmentKey>) -> Self {
-        let mut tags = format!("#EXT-X-MAP:URI=\"{uri}\"");
-        if let Some(SegmentKey { iv, .. }) = key {
-            let iv = iv.map(|iv| format!(",IV=0x{iv:032x}")).unwrap_or_default();
-            let _ = write!(tags, "\n#EXT-X-KEY:METHOD=AES-128,URI=\"{KEY_URI}\"{iv}");
-        }
+        let info = KeyInfo { method: "AES-128", uri: KEY_URI, ..KeyInfo::default() };
+        let key = key.map(|key| KeyInfo { iv: key.iv, ..info }.attributes());
+        let map = [Line::Map { uri, bytes: None }];
+        let tags = PlaylistWriter::text_of(map.into_iter().chain(key.as_deref().map(Line::Key)));
+        let tags = tags.trim_end();
 
         let lines = self.0.lines();
-        let lines = lines.map(|line| if line.starts_with("#EXT-X-MAP:") { &tags } else { line });
+        let lines = lines.map(|line| if line.starts_with("#EXT-X-MAP:") { tags } else { line });
         Self(lines.collect::<Vec<_>>().join("\n"))
     }
 
@@ -94,24 +92,26 @@ pub(crate) struct Variant {
 
 /// The multivariant playlist.
 pub(crate) fn multivariant(variants: &[Variant]) -> String {
-    let mut text = String::from("#EXTM3U\n#EXT-X-VERSION:3\n#EXT-X-INDEPENDENT-SEGMENTS\n");
+    let mut out = PlaylistWriter::default();
+    out.extend([Line::Start(3), Line::IndependentSegments]);
     for Variant { uri, segments, video, codecs } in variants {
         let rate = |(bytes, seconds): (u64, f64)| whole(bytes as f64 * 8.0 / seconds.max(0.001));
         let average = rate(segments.iter().fold((0, 0.0), |sum, it| (sum.0 + it.0, sum.1 + it.1)));
         // A short last segment is mostly its key frame, and no peak (4.1).
         let longest = segments.iter().map(|(_, seconds)| *seconds).fold(0.0, f64::max);
         let full = segments.iter().filter(|(_, seconds)| *seconds >= longest / 2.0);
-        let peak = full.copied().map(rate).fold(average, u32::max);
-        let _ = write!(text, "#EXT-X-STREAM-INF:BANDWIDTH={peak},AVERAGE-BANDWIDTH={average}");
-        if let Some((width, height, rate)) = video {
-            let _ = write!(text, ",RESOLUTION={width}x{height},FRAME-RATE={rate:.3}");
-        }
-        if let Some(codecs) = codecs {
-            let _ = write!(text, ",CODECS=\"{codecs}\"");
-        }
-        let _ = write!(text, "\n{uri}\n");
+        let info = StreamInfo {
+            peak_bps: full.copied().map(rate).fold(average, u32::max).into(),
+            average_bps: Some(average.into()),
+            codecs: codecs.as_ref().map(|codecs| codecs as _),
+            has_codecs_last: true,
+            resolution: video.map(|(width, height, _)| (width, height)),
+            frame_rate: video.map(|(.., rate)| Decimal::Rounded(rate)),
+            video_range: None,
+        };
+        out.push(Line::Variant(&info, uri));
     }
-    text
+    out.finish()
 }
 
 #[cfg(test)]
