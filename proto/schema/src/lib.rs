@@ -1,11 +1,13 @@
-//! Messages of the chat socket and of the REST API: protobuf types with ProtoJSON, generated from
+//! REST bodies of calls, streams and operators: protobuf types with ProtoJSON, generated from
 //! `stoa/im/v1`.
 //!
-//! They are a separate crate because a megabyte of generated code would otherwise be compiled with
-//! every change of the gateway, and once more for its tests.
+//! That folder also has the files of chat, which belong to the same published package. `proto-chat`
+//! generates those, so that a new field of chat does not recompile the users of this crate.
+//!
+//! Codemap: [`Json`] reads and writes a message; [`shape`] says what its fields hold;
+//! `generate.rs`, beside the manifest, is the generator of both crates.
 #![expect(
     clippy::allow_attributes_without_reason,
-    clippy::large_enum_variant,
     clippy::use_self,
     clippy::useless_borrows_in_formatting,
     clippy::too_many_lines,
@@ -13,60 +15,24 @@
     reason = "generated"
 )]
 
-mod custom;
-pub mod nesting;
+use serde::{Deserialize, Serialize};
+
+mod json;
+pub mod shape;
+
+pub use self::json::Json;
 
 include!(concat!(env!("OUT_DIR"), "/stoa.im.v1.rs"));
 include!(concat!(env!("OUT_DIR"), "/stoa.im.v1.serde.rs"));
-
-/// JSON schemas of every message and enumeration, by name, as a JSON object.
-pub const JSON_SCHEMAS: &str = include_str!(concat!(env!("OUT_DIR"), "/schemas.json"));
-
-/// The `.proto` files: the path by which they import each other, and the text.
-pub const PROTO_FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/sources.rs"));
-
-/// A message that is read from JSON and written as such.
-pub trait Json: Sized {
-    /// Its name in [`JSON_SCHEMAS`].
-    const NAME: &'static str;
-
-    /// Reads a whole text.
-    ///
-    /// # Errors
-    /// It is no JSON, or not this message.
-    fn from_bytes(json: &[u8]) -> serde_json::Result<Self>;
-
-    /// Reads a value.
-    ///
-    /// # Errors
-    /// The value is not this message.
-    fn from_value(json: serde_json::Value) -> serde_json::Result<Self>;
-
-    /// Writes a text.
-    ///
-    /// # Errors
-    /// None that a message of this schema can cause.
-    fn to_bytes(&self) -> serde_json::Result<Vec<u8>>;
-}
-
-macro_rules! json {
-    ($($name:ident),*) => {$(
-        impl Json for $name {
-            const NAME: &'static str = stringify!($name);
-
-            fn from_bytes(json: &[u8]) -> serde_json::Result<Self> {
-                serde_json::from_slice(json)
-            }
-
-            fn from_value(json: serde_json::Value) -> serde_json::Result<Self> {
-                serde_json::from_value(json)
-            }
-
-            fn to_bytes(&self) -> serde_json::Result<Vec<u8>> {
-                serde_json::to_vec(self)
-            }
-        }
-    )*};
-}
-
 include!(concat!(env!("OUT_DIR"), "/json.rs"));
+
+static SHAPES: shape::Shapes =
+    shape::Shapes::new(include_str!(concat!(env!("OUT_DIR"), "/schemas.json")));
+
+/// Success without a result: `{}`.
+///
+/// The schema declares it in `im.proto`, which this crate does not read.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Done {}
+
+impl_json!(SHAPES: Done);

@@ -60,7 +60,7 @@ mod time;
 mod typing;
 mod unsynced;
 
-pub use proto_schema as pb;
+pub use proto_chat as pb;
 
 pub use crate::{
     changes::CHANGES_MAX,

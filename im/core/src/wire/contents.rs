@@ -1,6 +1,6 @@
 //! The contents in a frame, and what clients see of them that know no attachments.
 
-use proto_schema::{self as pb, attachment, change::Value, content::Kind, server_frame::Body};
+use proto_chat::{self as pb, attachment, change::Value, content::Kind, server_frame::Body};
 
 /// Calls `visit` for the content of each stored message in a response or a push.
 pub(crate) fn visit_contents(body: &mut Body, visit: &mut dyn FnMut(&mut pb::Content)) {

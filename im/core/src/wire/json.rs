@@ -49,8 +49,7 @@ pub(super) fn rid(bytes: &[u8]) -> Option<u32> {
 /// One frame, or its number and what is wrong with it; `None`: it cannot be answered.
 fn one(fields: Map<String, Value>) -> Result<pb::ClientFrame, Option<(u32, FieldError)>> {
     let rid = number(&fields);
-    normalise::read("ClientFrame", fields, Transport::Socket)
-        .map_err(|fault| rid.map(|rid| (rid, fault)))
+    normalise::read(fields, Transport::Socket).map_err(|fault| rid.map(|rid| (rid, fault)))
 }
 
 fn number(fields: &Map<String, Value>) -> Option<u32> {

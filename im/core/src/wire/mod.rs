@@ -1,4 +1,4 @@
-//! Wire format of the chat socket: types of `schema/stoa/im/v1`, in protobuf and in proto3 JSON.
+//! Wire format of the chat socket: the types of `proto-chat`, in protobuf and in proto3 JSON.
 //!
 //! [`Codec::decode`] is pure and total: it parses untrusted input. A frame with many recipients is
 //! encoded once without a push number; [`Codec::numbered`] and [`Codec::join`] complete encoded
@@ -11,7 +11,7 @@ use prost::{
     Message as _,
     encoding::{self, WireType},
 };
-use proto_schema::nesting::{self, CLIENT_BATCH_TAG, FRAMES_TAG, SERVER_BATCH_TAG};
+use proto_chat::nesting::{self, CLIENT_BATCH_TAG, FRAMES_TAG, SERVER_BATCH_TAG};
 
 pub(crate) mod contents;
 mod json;
@@ -21,7 +21,7 @@ mod tests;
 pub use cluster_http::error::FieldError;
 pub use platform_http::protojson::normalise;
 /// Types generated from the schema.
-pub use proto_schema as pb;
+pub use proto_chat as pb;
 
 /// Number of the field `push` in `ServerFrame`.
 const PUSH_TAG: u32 = 2;
@@ -52,7 +52,7 @@ pub struct PartialFrame {
     /// Their numbers, and what is wrong with them.
     pub faults: Vec<(u32, FieldError)>,
     /// The others of a batch.
-    pub rest: Option<proto_schema::ClientFrame>,
+    pub rest: Option<proto_chat::ClientFrame>,
 }
 
 /// What is read of a frame in protobuf that is not good as a whole.
@@ -94,14 +94,14 @@ impl Codec {
     ///
     /// # Errors
     /// [`DecodeError`] when it is not a frame of the schema, or requests in it are not.
-    pub fn decode(self, frame: &[u8]) -> Result<proto_schema::ClientFrame, DecodeError> {
+    pub fn decode(self, frame: &[u8]) -> Result<proto_chat::ClientFrame, DecodeError> {
         match self {
             Self::Protobuf => {
                 let rid = || Number::decode(frame).ok().map(|it| it.rid).filter(|rid| *rid > 0);
                 if !nesting::is_shallow_protobuf(frame, CLIENT_BATCH_TAG) {
                     return Err(DecodeError::of(rid(), "a batch is malformed, or batches nest"));
                 }
-                proto_schema::ClientFrame::decode(frame)
+                proto_chat::ClientFrame::decode(frame)
                     .map_err(|error| DecodeError::of(rid(), error))
             }
             Self::Json if !nesting::is_shallow_json(frame) => {
@@ -114,7 +114,7 @@ impl Codec {
 
     /// Writes a frame.
     #[must_use]
-    pub fn encode(self, frame: &proto_schema::ServerFrame) -> Bytes {
+    pub fn encode(self, frame: &proto_chat::ServerFrame) -> Bytes {
         match self {
             Self::Protobuf => frame.encode_to_vec().into(),
             // Nothing in the schema can fail to be written: keys are strings and numbers are
@@ -125,8 +125,8 @@ impl Codec {
 
     /// Encodes a push: a frame without a request id.
     #[must_use]
-    pub fn push(self, body: proto_schema::server_frame::Body) -> Bytes {
-        self.encode(&proto_schema::ServerFrame { rid: 0, push: 0, body: Some(body) })
+    pub fn push(self, body: proto_chat::server_frame::Body) -> Bytes {
+        self.encode(&proto_chat::ServerFrame { rid: 0, push: 0, body: Some(body) })
     }
 
     /// The frame with a push number. `frame` must have none.
@@ -183,7 +183,7 @@ impl Codec {
 /// A push encoded at most once for each codec, for all recipients.
 #[derive(Debug)]
 pub struct Encoded {
-    body: proto_schema::ServerFrame,
+    body: proto_chat::ServerFrame,
     frames: [Option<Bytes>; 2],
     /// The push with the names of its attachments in its text, once a recipient has needed that.
     with_names: Option<Box<Self>>,
@@ -192,8 +192,8 @@ pub struct Encoded {
 impl Encoded {
     /// A push that is not encoded yet.
     #[must_use]
-    pub const fn new(body: proto_schema::server_frame::Body) -> Self {
-        let body = proto_schema::ServerFrame { rid: 0, push: 0, body: Some(body) };
+    pub const fn new(body: proto_chat::server_frame::Body) -> Self {
+        let body = proto_chat::ServerFrame { rid: 0, push: 0, body: Some(body) };
         Self { body, frames: [None, None], with_names: None }
     }
 

@@ -2,8 +2,14 @@
 
 use bytes::Bytes;
 use prost::{Message as _, encoding};
+use serde_json::{Map, Value, json};
 
-use super::{CLIENT_BATCH_TAG, Codec, DecodeError, Encoded, FRAMES_TAG, nesting::NESTING_MAX, pb};
+use super::{
+    CLIENT_BATCH_TAG, Codec, DecodeError, Encoded, FRAMES_TAG,
+    nesting::NESTING_MAX,
+    normalise::{self, Transport},
+    pb::{self, Json as _},
+};
 
 fn hint(head: u64) -> pb::server_frame::Body {
     pb::server_frame::Body::Hint(pb::Hint {
@@ -257,5 +263,34 @@ fn only_a_client_without_attachments_gets_their_names_in_the_text() {
         let mut encoded = Encoded::new(push(words));
         assert_eq!(encoded.frame_naming_attachments(Codec::Json), Codec::Json.push(push(shown)));
         assert_eq!(encoded.frame(Codec::Json), Codec::Json.push(push(words)));
+    }
+}
+
+#[test]
+fn custom_data_is_text_only_with_is_text_and_comes_back_from_storage_as_it_was_sent() {
+    let returned = |sent: Value| {
+        let fields = sent.as_object().unwrap().clone();
+        let custom: pb::Custom = normalise::read(fields, Transport::Rest).ok()?;
+        let stored = pb::Custom::from_stored(String::new(), &custom.stored_data(), String::new());
+        Some(serde_json::to_value(stored).unwrap())
+    };
+
+    for data in ["order 42", "abcd", r#"{"é":1}"#] {
+        let text = json!({"data": data, "isText": true});
+        assert_eq!(returned(text.clone()), Some(text.clone()));
+        assert_eq!(returned(json!({"data": data, "is_text": true, "mine": 1})), Some(text));
+    }
+    assert_eq!(returned(json!({"data": "_wA"})), Some(json!({"data": "/wA="})));
+    assert_eq!(returned(json!({"data": "order 42", "isText": false})), None);
+}
+
+#[test]
+fn a_channel_is_not_made_open_by_another_name_for_private() {
+    for (key, is_taken) in [("private", true), ("isPrivate", false), ("visibility", false)] {
+        let mut fields = Map::new();
+        fields.insert(key.to_owned(), Value::Bool(true));
+        let shape = pb::ChannelCreate::shape();
+        let result = normalise::normalise_fields(shape, &mut fields, Transport::Socket);
+        assert_eq!(result.is_ok(), is_taken, "{key}");
     }
 }

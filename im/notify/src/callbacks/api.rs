@@ -5,14 +5,12 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use im_core::wire::pb;
 use im_server::{Chat, rest::ChatCaller};
-use platform_http::protojson::{ProtoJson, pb};
+use platform_http::protojson::ProtoJson;
 use proto::error::{ErrorCode, NodeError};
 use serde_json::json;
-use state_chat::{
-    callbacks,
-    callbacks::{CallbackCommand, SubscriptionId},
-};
+use state_chat::callbacks::{self, CallbackCommand, SubscriptionId};
 
 use crate::callbacks::{
     Callbacks,

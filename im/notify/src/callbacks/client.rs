@@ -3,9 +3,9 @@
 use std::{collections::VecDeque, sync::OnceLock, time::Duration};
 
 use cluster_log::LogClient;
+use im_core::wire::pb;
 use parking_lot::Mutex;
 use platform_auth::{Keys, Reloadable};
-use platform_http::protojson::pb;
 use platform_telemetry::traces::Span;
 use reqwest::{
     Response,

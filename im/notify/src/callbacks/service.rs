@@ -3,6 +3,7 @@
 use std::{fmt, sync::Arc};
 
 use futures_util::future::BoxFuture;
+use im_core::wire::pb;
 use im_server::{
     ServiceContext,
     review::{ReviewKind, ReviewSubject, Reviewer},
@@ -11,7 +12,6 @@ use live_core::{
     back_end::{BackEnd, Verdict},
     url_signing::{AccessRequest, Action},
 };
-use platform_http::protojson::pb;
 use proto::{
     error::NodeError,
     im::{DeviceId, UserId},

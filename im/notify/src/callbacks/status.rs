@@ -5,9 +5,9 @@ use std::{cmp::Reverse, sync::Arc, time::Duration};
 use cluster_log::LogClient;
 use cluster_mesh::{Channel, Mesh, NodeStream};
 use futures_util::future::join_all;
-use platform_http::protojson::pb::{self, Json as _};
+use im_core::wire::pb::{self, Json as _};
 use proto::{error::NodeError, id::NodeId};
-use state_chat::{callbacks, callbacks::Subscription};
+use state_chat::callbacks::{self, Subscription};
 use tokio::{sync::mpsc, time::timeout};
 
 use crate::callbacks::{client::CALLS_MAX, service::Service};

@@ -1,8 +1,7 @@
 //! Messages as a back end sees them: the JSON of the REST API, with links to their files.
 
-use im_core::{links::Links, requests::output};
+use im_core::{links::Links, requests::output, wire::pb};
 use im_server::Chat;
-use platform_http::protojson::pb;
 use proto::{
     im::{ClientKey, Sequence},
     store::View,

@@ -1,7 +1,9 @@
 //! Values as the REST API writes them.
 
-use im_core::requests::output;
-use platform_http::protojson::pb::{self, Json};
+use im_core::{
+    requests::output,
+    wire::pb::{self, Json},
+};
 use proto::{store::View, time::LogTime};
 use serde_json::{Value, json};
 use state_chat::model::{Answer, Content, Query, QueryKind};

@@ -5,12 +5,11 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
-use im_core::requests;
-use platform_http::protojson::{ProtoJson, pb};
+use im_core::{requests, wire::pb};
+use platform_http::protojson::ProtoJson;
 use proto::error::{ErrorCode, NodeError};
 use state_chat::{
-    exports,
-    exports::{Export, ExportCommand, ExportId, Exports, Requester, Stage},
+    exports::{self, Export, ExportCommand, ExportId, Exports, Requester, Stage},
     files::{Address, File},
 };
 use state_machine::jobs::JobStatus;

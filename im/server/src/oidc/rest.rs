@@ -8,10 +8,10 @@ use cluster_http::{
     endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, PathParameters, Unread},
     rate_limit::network_of,
 };
-use im_core::requests;
+use im_core::{requests, wire::pb};
 use platform_http::{
     oidc::{Identity, Provider, Purpose, Redeemed, Ticket},
-    protojson::{ProtoJson, pb},
+    protojson::ProtoJson,
 };
 use proto::{
     error::{ErrorCode, NodeError},
@@ -20,8 +20,7 @@ use proto::{
 use state_chat::{
     ChatRows,
     model::{ChatAction, ChatCommand, command::AccountAction, limit::NAME_BYTES_MAX},
-    oidc_bindings,
-    oidc_bindings::{OidcBindings, OidcCommand, OidcSubject},
+    oidc_bindings::{self, OidcBindings, OidcCommand, OidcSubject},
 };
 use tokio::time::Instant;
 

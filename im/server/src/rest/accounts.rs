@@ -10,11 +10,11 @@ use cluster_http::{
     rate_limit::network_of,
     rest::{Decision, idempotency_key, query_of},
 };
-use im_core::requests::{self, output};
-use platform_http::{
-    password::PasswordHash,
-    protojson::{ProtoJson, pb},
+use im_core::{
+    requests::{self, output},
+    wire::pb,
 };
+use platform_http::{password::PasswordHash, protojson::ProtoJson};
 use proto::{
     error::ErrorCode,
     im::{

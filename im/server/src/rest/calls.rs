@@ -7,9 +7,9 @@ use cluster_http::{
     idempotency,
 };
 use cluster_log::Demand;
-use im_core::requests;
+use im_core::{requests, wire::pb};
 use platform_auth::{Token, lineage::Lineage};
-use platform_http::protojson::{ProtoJson, pb};
+use platform_http::protojson::ProtoJson;
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,
@@ -18,12 +18,11 @@ use proto::{
 use state_chat::{
     ChatRows,
     chat_invitations::{
-        ChatInvitationCommand, ChatInvitations, callers, calls,
-        calls::{Call, ChatCallAction, RINGING_MEMBERS_MAX, ROOM_PREFIX},
+        ChatInvitationCommand, ChatInvitations, callers,
+        calls::{self, Call, ChatCallAction, RINGING_MEMBERS_MAX, ROOM_PREFIX},
     },
-    model,
     model::{
-        ChatReply, MessageOptions,
+        self, ChatReply, MessageOptions,
         command::{Actor, Send},
     },
 };

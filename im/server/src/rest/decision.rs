@@ -2,7 +2,8 @@
 
 use axum::Extension;
 use cluster_http::{endpoint::Reply, rest::Decision};
-use platform_http::protojson::{ProtoJson, pb};
+use im_core::wire::pb;
+use platform_http::protojson::ProtoJson;
 
 /// The response `Done`, which carries a decision.
 pub(super) type Decided = Reply<ProtoJson<pb::Done>>;

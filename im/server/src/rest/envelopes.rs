@@ -7,13 +7,15 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
-use im_core::live_chat::gifts::{write_envelope, write_share};
-use platform_http::protojson::{ProtoJson, pb};
+use im_core::{
+    live_chat::gifts::{write_envelope, write_share},
+    wire::pb,
+};
+use platform_http::protojson::ProtoJson;
 use proto::error::ErrorCode;
 use state_chat::{
     audience::Words,
-    envelopes,
-    envelopes::{EnvelopeCommand, EnvelopeId, Envelopes, Output, Terms},
+    envelopes::{self, EnvelopeCommand, EnvelopeId, Envelopes, Output, Terms},
     model::limit::PAGE_MAX,
 };
 

@@ -9,8 +9,8 @@ use cluster_http::{
     json::{is_typo, quoted},
     rest::{Decision, pairs, query_of},
 };
-use im_core::requests;
-use platform_http::protojson::{ProtoJson, pb};
+use im_core::{requests, wire::pb};
+use platform_http::protojson::ProtoJson;
 use proto::{
     error::{ErrorCode, NodeError},
     id::NodeId,
@@ -19,10 +19,8 @@ use proto::{
     time::LogTime,
 };
 use state_chat::{
-    erasures,
-    erasures::{Erasure, ErasureCommand, Erasures, Output, Removal},
-    model,
-    model::{ChatAction, command::AccountAction},
+    erasures::{self, Erasure, ErasureCommand, Erasures, Output, Removal},
+    model::{self, ChatAction, command::AccountAction},
 };
 
 use super::{ChatCaller, accounts::page_of, repetition::Repetition};

@@ -5,8 +5,8 @@ use cluster_http::{
     Error, Reach,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
-use im_core::live_chat::gifts::write_ranking;
-use platform_http::protojson::{ProtoJson, pb};
+use im_core::{live_chat::gifts::write_ranking, wire::pb};
+use platform_http::protojson::ProtoJson;
 use proto::error::ErrorCode;
 use state_chat::{
     audience::Words,

@@ -5,8 +5,8 @@ use cluster_http::{
     Error, Reach,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters, Unread},
 };
-use im_core::requests;
-use platform_http::protojson::{ProtoJson, pb};
+use im_core::{requests, wire::pb};
+use platform_http::protojson::ProtoJson;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{ConversationId, GroupId, UserId},
@@ -14,8 +14,10 @@ use proto::{
 use state_chat::{
     ChatRows,
     chat_invitations::{ChatInvitationCommand, ChatInvitations, links},
-    model,
-    model::command::{GroupAction, Guard},
+    model::{
+        self,
+        command::{GroupAction, Guard},
+    },
 };
 
 use super::{ChatCaller, read, repetition::Repetition};

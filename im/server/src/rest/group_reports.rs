@@ -7,14 +7,13 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
-use im_core::requests;
-use platform_http::protojson::{ProtoJson, pb};
+use im_core::{requests, wire::pb};
+use platform_http::protojson::ProtoJson;
 use proto::error::ErrorCode;
 use state_chat::{
     GroupModerator,
     model::limit::PAGE_MAX,
-    reports,
-    reports::{GroupVerdict, ReportCommand, Scope},
+    reports::{self, GroupVerdict, ReportCommand, Scope},
 };
 
 use super::{

@@ -5,8 +5,11 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
-use im_core::requests::{self, output};
-use platform_http::protojson::{ProtoJson, pb};
+use im_core::{
+    requests::{self, output},
+    wire::pb,
+};
+use platform_http::protojson::ProtoJson;
 use proto::im::{ConversationId, id::GroupId};
 use state_chat::{
     ChatRows,

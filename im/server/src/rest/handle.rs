@@ -10,11 +10,11 @@ use cluster_http::{
     idempotency::{self, Name},
     rest::{encode, pairs, query_of, respond},
 };
-use im_core::requests::{self, ChatRequest, FrameGuard, RequestActor, output};
-use platform_http::protojson::{
-    normalise::{self, Transport},
-    pb,
+use im_core::{
+    requests::{self, ChatRequest, FrameGuard, RequestActor, output},
+    wire::pb,
 };
+use platform_http::protojson::normalise::{self, Transport};
 use proto::im::id::{ClientKey, Sequence, UserId};
 use serde_json::{Map, Value};
 use state_chat::model::{ChatCommand, Query, command::Seen};
@@ -147,15 +147,16 @@ fn frame(
             fields.insert(own.to_owned(), Value::String(text));
         }
     }
-    let passed = normalise::normalise_fields(route.request, &mut fields, Transport::Rest)
-        .map_err(Error::Field)?;
+    let shape = pb::SHAPES.of(route.request);
+    let passed =
+        normalise::normalise_fields(shape, &mut fields, Transport::Rest).map_err(Error::Field)?;
     let in_path = |name: &str| route.path.contains(&format!("{{{name}}}"));
     if let Some(key) = passed.first()
         && route.method == "PATCH"
         && fields.keys().all(|name| in_path(name))
     {
         // Nothing would change, and the answer would be that it is done.
-        return Err(Error::Field(normalise::no_field(route.request, key)));
+        return Err(Error::Field(normalise::no_field(shape, key)));
     }
     let frame = Map::from_iter([(route.frame.to_owned(), Value::Object(fields))]);
     let frame: pb::ClientFrame = normalise::typed(frame).map_err(Error::Field)?;

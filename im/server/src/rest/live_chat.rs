@@ -13,8 +13,9 @@ use cluster_http::{
 use im_core::{
     live_chat::{Deletion, LiveChatError, MESSAGE_BYTES_MAX},
     requests,
+    wire::pb,
 };
-use platform_http::protojson::{ProtoJson, pb};
+use platform_http::protojson::ProtoJson;
 use prost::Message as _;
 use proto::{
     error::{ErrorCode, NodeError},
@@ -23,9 +24,9 @@ use proto::{
     time::LogTime,
 };
 use state_chat::{
-    chat_moderation,
     chat_moderation::{
-        ChatModeration, ChatModerationCommand, GuestName, NAME_BYTES_MAX, Pin, Sender, SlowMode,
+        self, ChatModeration, ChatModerationCommand, GuestName, NAME_BYTES_MAX, Pin, Sender,
+        SlowMode,
     },
     model::{Answer, ChatAction, ChatCommand, ChatReply, Query, query::QueryKind},
 };

@@ -5,7 +5,8 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
-use platform_http::protojson::{ProtoJson, pb};
+use im_core::wire::pb;
+use platform_http::protojson::ProtoJson;
 use proto::{
     folding::{folded, without_marks},
     im::{Profile, UserId},

@@ -10,7 +10,8 @@ use cluster_http::{
     idempotency::{self, Name},
     rest::{encode, idempotency_key},
 };
-use platform_http::protojson::{ProtoJson, pb};
+use im_core::wire::pb;
+use platform_http::protojson::ProtoJson;
 use serde_json::{Map, Value};
 use state_chat::{KeyedRequest, model::command::RequestKey};
 use tokio::time::Instant;

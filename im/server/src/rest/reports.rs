@@ -9,8 +9,9 @@ use cluster_http::{
 use im_core::{
     links::Links,
     requests::{self, output},
+    wire::pb,
 };
-use platform_http::protojson::{ProtoJson, pb};
+use platform_http::protojson::ProtoJson;
 use prost::Message as _;
 use proto::{
     error::ErrorCode,
@@ -25,8 +26,9 @@ use state_chat::{
         limit::PAGE_MAX,
         message::{Edit, RemovalReason},
     },
-    reports,
-    reports::{Complaint, Reason, Report, ReportCommand, Reports, Scope, Subject, UserComplaint},
+    reports::{
+        self, Complaint, Reason, Report, ReportCommand, Reports, Scope, Subject, UserComplaint,
+    },
 };
 
 use super::{

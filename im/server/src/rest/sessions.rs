@@ -13,8 +13,9 @@ use cluster_http::{
 use im_core::{
     requests,
     token::{Access, refresh_hash},
+    wire::pb,
 };
-use platform_http::protojson::{ProtoJson, pb};
+use platform_http::protojson::ProtoJson;
 use proto::{
     error::ErrorCode,
     im::{

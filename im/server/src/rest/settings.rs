@@ -7,8 +7,11 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
-use im_core::requests::{self, output::millis};
-use platform_http::protojson::{ProtoJson, pb};
+use im_core::{
+    requests::{self, output::millis},
+    wire::pb,
+};
+use platform_http::protojson::ProtoJson;
 use proto::im::{Settings, account::DevicePolicy};
 use state_chat::model::{Answer, ChatCommand, Query, command::ChatAction, query::QueryKind};
 
@@ -105,7 +108,7 @@ fn to_wire(settings: &Settings) -> pb::Settings {
 mod tests {
     use std::time::Duration;
 
-    use platform_http::protojson::pb;
+    use im_core::wire::pb;
     use proto::im::{Settings, account::DevicePolicy};
 
     use super::apply;

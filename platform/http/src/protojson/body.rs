@@ -28,13 +28,13 @@ impl<T: pb::Json + 'static> JsonBody for ProtoJson<T> {
     type Value = T;
 
     fn read(fields: &Map<String, Value>) -> Result<T, Error> {
-        T::from_value(normalised(T::NAME, fields.clone())?.into()).map_err(unreadable)
+        T::from_value(normalised(T::shape(), fields.clone())?.into()).map_err(unreadable)
     }
 }
 
 impl<T: pb::Json + 'static> JsonChange for ProtoJson<T> {
     fn read_over(present: &T, fields: &Map<String, Value>) -> Result<T, Error> {
-        let whole = normalised_over(T::NAME, present.to_bytes(), fields.clone())?;
+        let whole = normalised_over(T::shape(), present.to_bytes(), fields.clone())?;
         T::from_value(whole.into()).map_err(unreadable)
     }
 }

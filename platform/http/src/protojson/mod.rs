@@ -1,8 +1,5 @@
 //! Messages of the protobuf schema as JSON, read as leniently as clients write them.
 //!
-//! It is apart from `cluster-http`, so that a change of the schema recompiles only the services
-//! whose bodies it describes.
-//!
 //! Codemap: [`pb`] the messages; [`ProtoJson`] one as the body of an endpoint; [`message`] reads
 //! them from fields; [`normalise`] mends lenient JSON and names what is wrong with it; [`time`]
 //! refuses a moment in the wrong unit.
@@ -12,7 +9,7 @@ pub mod message;
 pub mod normalise;
 pub mod time;
 
-/// Types generated from the schema.
+/// The bodies of calls, streams and operators. Those of chat are in `proto-chat`.
 pub use proto_schema as pb;
 
 pub use self::body::ProtoJson;

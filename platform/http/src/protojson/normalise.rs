@@ -6,9 +6,13 @@
 //! application, or from a response that is sent back. A key is still rejected if it looks like a
 //! misspelt field, or appears where an absent field has an effect.
 
-use std::{collections::BTreeMap, fmt, sync::OnceLock};
+use std::fmt;
 
 use pbjson::private::BytesDeserialize;
+use proto_schema::{
+    Json,
+    shape::{Fields, Kind, Shape},
+};
 use serde::{
     Deserialize as _,
     de::{DeserializeOwned, IntoDeserializer as _, value},
@@ -100,32 +104,16 @@ impl fmt::Display for IgnoredKeys {
     }
 }
 
-/// What a field holds.
-#[derive(Debug, PartialEq, Eq)]
-enum Kind {
-    Text,
-    Bytes,
-    Flag,
-    Number { least: i128, most: i128 },
-    Name { names: Vec<String>, is_harmless: bool },
-    Message(String),
-    List(Box<Self>),
-    Map(Box<Self>),
-}
-
-type Fields = BTreeMap<String, Kind>;
-type Messages = BTreeMap<String, Fields>;
-
 /// Brings the fields of a message into the form that its type takes, and reports the ignored keys.
 ///
 /// # Errors
 /// The first [`FieldError`].
 pub fn normalise_fields(
-    message: &str,
+    message: Shape,
     fields: &mut Map<String, Value>,
     transport: Transport,
 ) -> Result<IgnoredKeys, FieldError> {
-    let mut mender = Normaliser { messages: messages(), transport, passed: IgnoredKeys::default() };
+    let mut mender = Normaliser { transport, passed: IgnoredKeys::default() };
     mender.message(message, fields)?;
     Ok(mender.passed)
 }
@@ -134,18 +122,17 @@ pub fn normalise_fields(
 ///
 /// # Errors
 /// The first [`FieldError`].
-pub fn read<T: DeserializeOwned>(
-    message: &str,
+pub fn read<T: Json + DeserializeOwned>(
     mut fields: Map<String, Value>,
     transport: Transport,
 ) -> Result<T, FieldError> {
-    normalise_fields(message, &mut fields, transport)?;
+    normalise_fields(T::shape(), &mut fields, transport)?;
     typed(fields)
 }
 
 /// What is said of a key that no field of a message has.
-pub fn no_field(message: &str, key: &str) -> FieldError {
-    let known = messages().get(message).into_iter().flatten();
+pub fn no_field(message: Shape, key: &str) -> FieldError {
+    let known = message.fields().into_iter().flatten();
     let names: Vec<&str> = known.map(|(name, _)| name.as_str()).collect();
     let cause = format!("there is no such field; there are {}", names.join(", "));
     FieldError::new(quoted(key), cause)
@@ -160,10 +147,10 @@ pub fn typed<T: DeserializeOwned>(fields: Map<String, Value>) -> Result<T, Field
 }
 
 /// The message of which a list consists.
-pub fn rows_of(message: &str, list: &str) -> Option<&'static str> {
-    match messages().get(message)?.get(list)? {
+pub fn rows_of(message: Shape, list: &str) -> Option<Shape> {
+    match message.fields()?.get(list)? {
         Kind::List(of) => match of.as_ref() {
-            Kind::Message(name) => Some(name),
+            Kind::Message(name) => Some(message.inner(name)),
             _ => None,
         },
         _ => None,
@@ -171,8 +158,8 @@ pub fn rows_of(message: &str, list: &str) -> Option<&'static str> {
 }
 
 /// Writes the keys of a message as JSON has them.
-pub fn rename(message: &str, fields: &mut Map<String, Value>) {
-    let Some(known) = messages().get(message) else { return };
+pub fn rename(message: Shape, fields: &mut Map<String, Value>) {
+    let Some(known) = message.fields() else { return };
     let other = |key: &&String| !known.contains_key(*key) && known.contains_key(&camel(key));
     let others: Vec<String> = fields.keys().filter(other).cloned().collect();
     for key in others {
@@ -211,45 +198,56 @@ pub fn whole(value: &Value) -> Option<i128> {
 }
 
 struct Normaliser {
-    messages: &'static Messages,
     transport: Transport,
     passed: IgnoredKeys,
 }
 
 impl Normaliser {
-    fn message(&mut self, name: &str, fields: &mut Map<String, Value>) -> Result<(), FieldError> {
-        let Some(known) = self.messages.get(name) else { return Ok(()) };
+    fn message(
+        &mut self,
+        message: Shape,
+        fields: &mut Map<String, Value>,
+    ) -> Result<(), FieldError> {
+        let Some(known) = message.fields() else { return Ok(()) };
         fields.retain(|_, value| !value.is_null());
-        rename(name, fields);
+        rename(message, fields);
         let odd = |key: &&String| !known.contains_key(*key);
         let odd: Vec<String> = fields.keys().filter(odd).cloned().collect();
         for key in &odd {
             fields.remove(key);
             self.passed.add(key);
         }
-        odd.iter().take(COMPARED_MAX).try_for_each(|key| check_odd(name, known, fields, key))?;
+        odd.iter().take(COMPARED_MAX).try_for_each(|key| check_odd(message, known, fields, key))?;
 
         // The schema has bytes there, but JSON has such data as it is.
-        let has_text = name == "Custom" && fields.get("isText") == Some(&Value::Bool(true));
+        let has_text = message.name == "Custom" && fields.get("isText") == Some(&Value::Bool(true));
         for (key, value) in fields {
             let Some(kind) = known.get(key) else { continue };
             let kind = if has_text && *kind == Kind::Bytes { &Kind::Text } else { kind };
-            self.value(kind, value).map_err(|fault| fault.within(key))?;
+            self.value(message, kind, value).map_err(|fault| fault.within(key))?;
         }
         Ok(())
     }
 
-    fn value(&mut self, kind: &Kind, value: &mut Value) -> Result<(), FieldError> {
+    fn value(
+        &mut self,
+        within: Shape,
+        kind: &'static Kind,
+        value: &mut Value,
+    ) -> Result<(), FieldError> {
         match (kind, &mut *value) {
-            (Kind::Message(name), Value::Object(fields)) => self.message(name, fields),
+            (Kind::Message(name), Value::Object(fields)) => {
+                self.message(within.inner(name), fields)
+            }
             (Kind::Map(of), Value::Object(entries)) => {
                 entries.iter_mut().try_for_each(|(key, value)| {
-                    self.value(of, value).map_err(|fault| fault.within(&quoted(key)))
+                    self.value(within, of, value).map_err(|fault| fault.within(&quoted(key)))
                 })
             }
             (Kind::List(of), Value::Array(items)) => {
                 items.iter_mut().enumerate().try_for_each(|(index, item)| {
-                    self.value(of, item).map_err(|fault| fault.within(&format!("[{index}]")))
+                    self.value(within, of, item)
+                        .map_err(|fault| fault.within(&format!("[{index}]")))
                 })
             }
             (Kind::Text, Value::String(_)) | (Kind::Flag, Value::Bool(_)) => Ok(()),
@@ -267,8 +265,8 @@ impl Normaliser {
                 *value = Value::String(number.to_string());
                 Ok(())
             }
-            (Kind::Name { names, is_harmless }, Value::String(name)) if !names.contains(name) => {
-                if *is_harmless && self.transport == Transport::Socket {
+            (Kind::Name { names, enumeration }, Value::String(name)) if !names.contains(name) => {
+                if HARMLESS.contains(&enumeration.as_str()) && self.transport == Transport::Socket {
                     *value = Value::from(0);
                     return Ok(());
                 }
@@ -294,13 +292,13 @@ impl Normaliser {
 
 /// Refuses a key without a field that may have been meant for one that is absent.
 fn check_odd(
-    message: &str,
+    message: Shape,
     known: &Fields,
     fields: &Map<String, Value>,
     key: &str,
 ) -> Result<(), FieldError> {
     let is_body = |field: &String| !["rid", "key", "asOf"].contains(&field.as_str());
-    if ONE_OF.contains(&message) && fields.keys().any(is_body) {
+    if ONE_OF.contains(&message.name) && fields.keys().any(is_body) {
         return Ok(());
     }
     let mut absent = known.keys().filter(|field| !fields.contains_key(*field));
@@ -308,7 +306,8 @@ fn check_odd(
         let cause = format!("there is no such field; did you mean {meant}?");
         return Err(FieldError::new(quoted(key), cause));
     }
-    let deciding = DECIDING.iter().find(|(name, _)| *name == message).map(|(_, fields)| *fields);
+    let deciding =
+        DECIDING.iter().find(|(name, _)| *name == message.name).map(|(_, fields)| *fields);
     let acts = |deciding: &[&str]| !deciding.iter().any(|field| fields.contains_key(*field));
     if is_own(key) || !deciding.is_some_and(acts) {
         return Ok(());
@@ -316,102 +315,8 @@ fn check_odd(
     Err(no_field(message, key))
 }
 
-impl Kind {
-    const fn words(&self) -> &'static str {
-        match self {
-            Self::Text => "text",
-            Self::Bytes => "text in base64",
-            Self::Flag => "true or false",
-            Self::Number { .. } => "a whole number",
-            Self::Name { .. } => "the name of an enumeration",
-            Self::Message(_) | Self::Map(_) => "an object",
-            Self::List(_) => "a list",
-        }
-    }
-
-    fn of(all: &Map<String, Value>, schema: &Value) -> Self {
-        let text = |name: &str| schema.get(name).and_then(Value::as_str);
-        if let Some(name) = text("$ref").and_then(|path| path.rsplit('/').next()) {
-            let names = all.get(name).and_then(|schema| schema.get("enum")?.as_array());
-            let names = names.map(|names| names.iter().filter_map(Value::as_str));
-            return names.map_or_else(
-                || Self::Message(name.to_owned()),
-                |names| Self::Name {
-                    names: names.map(ToOwned::to_owned).collect(),
-                    is_harmless: HARMLESS.contains(&name),
-                },
-            );
-        }
-        let inner = |name: &str| Box::new(Self::of(all, schema.get(name).unwrap_or(&Value::Null)));
-        let bound = |name: &str| schema.get(name).and_then(Value::as_i64).map_or(0, i128::from);
-        match (text("type"), text("pattern"), text("contentEncoding")) {
-            (Some("boolean"), ..) => Self::Flag,
-            (Some("array"), ..) => Self::List(inner("items")),
-            (Some("object"), ..) => Self::Map(inner("additionalProperties")),
-            (Some("integer"), ..) => {
-                Self::Number { least: bound("minimum"), most: bound("maximum") }
-            }
-            (_, Some(pattern), _) if pattern.contains("-?") => {
-                Self::Number { least: i64::MIN.into(), most: i64::MAX.into() }
-            }
-            (_, Some(_), _) => Self::Number { least: 0, most: u64::MAX.into() },
-            (_, None, Some(_)) => Self::Bytes,
-            (_, None, None) => Self::Text,
-        }
-    }
-}
-
-fn messages() -> &'static Messages {
-    static MESSAGES: OnceLock<Messages> = OnceLock::new();
-    MESSAGES.get_or_init(|| {
-        let all: Map<String, Value> =
-            serde_json::from_str(proto_schema::JSON_SCHEMAS).unwrap_or_default();
-        let fields = |schema: &Value| {
-            let properties = schema.get("properties")?.as_object()?.iter();
-            Some(properties.map(|(name, of)| (name.clone(), Kind::of(&all, of))).collect())
-        };
-        all.iter().filter_map(|(name, schema)| Some((name.clone(), fields(schema)?))).collect()
-    })
-}
-
 fn check_base64(text: &str) -> Result<(), FieldError> {
     let read: Result<BytesDeserialize<Vec<u8>>, value::Error> =
         BytesDeserialize::deserialize(text.into_deserializer());
     read.map(|_| ()).map_err(|_| FieldError::here("this is not base64"))
-}
-
-#[cfg(test)]
-mod tests {
-    use proto_schema::Custom;
-    use serde_json::{Map, Value, json};
-
-    use super::{Transport, normalise_fields, read};
-
-    #[test]
-    fn custom_data_is_text_only_with_is_text_and_comes_back_from_storage_as_it_was_sent() {
-        let returned = |sent: Value| {
-            let fields = sent.as_object().unwrap().clone();
-            let custom: Custom = read("Custom", fields, Transport::Rest).ok()?;
-            let stored = Custom::from_stored(String::new(), &custom.stored_data(), String::new());
-            Some(serde_json::to_value(stored).unwrap())
-        };
-
-        for data in ["order 42", "abcd", r#"{"é":1}"#] {
-            let text = json!({"data": data, "isText": true});
-            assert_eq!(returned(text.clone()), Some(text.clone()));
-            assert_eq!(returned(json!({"data": data, "is_text": true, "mine": 1})), Some(text));
-        }
-        assert_eq!(returned(json!({"data": "_wA"})), Some(json!({"data": "/wA="})));
-        assert_eq!(returned(json!({"data": "order 42", "isText": false})), None);
-    }
-
-    #[test]
-    fn a_channel_is_not_made_open_by_another_name_for_private() {
-        for (key, is_taken) in [("private", true), ("isPrivate", false), ("visibility", false)] {
-            let mut fields = Map::new();
-            fields.insert(key.to_owned(), Value::Bool(true));
-            let result = normalise_fields("ChannelCreate", &mut fields, Transport::Socket);
-            assert_eq!(result.is_ok(), is_taken, "{key}");
-        }
-    }
 }

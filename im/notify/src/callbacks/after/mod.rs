@@ -13,8 +13,8 @@ mod worker;
 use std::sync::{Arc, OnceLock};
 
 use cluster_log::jobs::Runner;
+use im_core::wire::pb;
 use platform_auth::Reloadable;
-use platform_http::protojson::pb;
 use platform_runtime::spawn;
 use state_chat::callbacks::PresenceChange;
 use tokio::task::JoinHandle;

@@ -2,8 +2,8 @@
 
 use std::{sync::Arc, time::Duration};
 
+use im_core::wire::pb;
 use platform_auth::Reloadable;
-use platform_http::protojson::pb;
 use platform_telemetry::traces::Span;
 use reqwest::StatusCode;
 use tokio::time::timeout;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use im_core::wire::pb;
 use parking_lot::Mutex;
-use platform_http::protojson::pb;
 use platform_runtime::conditions::Condition;
 use platform_telemetry::traces::Span;
 use proto::error::{ErrorCode, NodeError, Retry};

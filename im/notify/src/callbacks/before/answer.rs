@@ -1,10 +1,8 @@
 //! A back end's answer to a before-callback. Pure.
 
+use im_core::wire::pb::{self, Json as _};
 use live_core::back_end::Grant;
-use platform_http::protojson::{
-    normalise::{self, Transport},
-    pb::{self, Json as _},
-};
+use platform_http::protojson::normalise::{self, Transport};
 use proto::error::{ErrorCode, NodeError};
 use reqwest::StatusCode;
 use serde::{Deserialize, de::IgnoredAny};
@@ -195,11 +193,11 @@ fn refusal(fields: &Map<String, Value>) -> NodeError {
 }
 
 fn changes(mut fields: Map<String, Value>) -> Result<Changes, cluster_http::error::FieldError> {
-    let name = pb::CallbackAnswer::NAME;
-    let ignored = normalise::normalise_fields(name, &mut fields, Transport::Rest)?;
+    let shape = pb::CallbackAnswer::shape();
+    let ignored = normalise::normalise_fields(shape, &mut fields, Transport::Rest)?;
     // Without `allow`, an unknown key may be another product's way to refuse.
     if let Some(key) = ignored.first().filter(|_| !fields.contains_key("allow")) {
-        return Err(normalise::no_field(name, key));
+        return Err(normalise::no_field(shape, key));
     }
     let mut options = fields.get("options").and_then(Value::as_object).cloned();
     let has_users = fields.contains_key("users");

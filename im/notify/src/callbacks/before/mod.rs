@@ -16,10 +16,10 @@ use std::sync::{
     atomic::{AtomicU32, Ordering},
 };
 
+use im_core::wire::pb;
 use im_server::review::{ReviewKind, ReviewSubject};
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
-use platform_http::protojson::pb;
 use proto::{
     application::claimant,
     error::{ErrorCode, NodeError},

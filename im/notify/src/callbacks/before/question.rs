@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use im_core::wire::pb;
 use im_server::review::{Caption, LiveMessage, ReviewSubject, SignUp, Upload};
-use platform_http::protojson::pb;
 use proto::im::{ConversationId, Profile, Sequence};
 use serde_json::{Map, Value, json};
 use state_chat::model::{

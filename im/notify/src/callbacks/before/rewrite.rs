@@ -6,9 +6,9 @@
 use std::{collections::BTreeSet, mem::discriminant};
 
 use cluster_http::Error;
-use im_core::requests;
+use im_core::{requests, wire::pb};
 use im_server::review::ReviewSubject;
-use platform_http::protojson::{normalise, pb};
+use platform_http::protojson::normalise;
 use proto::im::UserId;
 use serde_json::json;
 use state_chat::model::{

@@ -2,9 +2,9 @@
 
 use axum::extract::State;
 use cluster_http::{Error, endpoint::ApiRequest};
-use im_core::requests;
+use im_core::{requests, wire::pb};
 use im_server::rest::ChatCaller;
-use platform_http::protojson::{ProtoJson, pb};
+use platform_http::protojson::ProtoJson;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{AccountState, UserId},

@@ -11,11 +11,11 @@ use cluster_http::{
     Error,
     endpoint::{Endpoint, Endpoints},
 };
+use im_core::wire::pb;
 use im_server::{Chat, rest::ChatCaller};
-use platform_http::protojson::pb;
 use proto::{error::ErrorCode, im::UserId, store::View};
 use serde_json::{Value, json};
-use state_chat::{push, push::Kind};
+use state_chat::push::{self, Kind};
 
 use self::reminders::Viewer;
 use crate::push::{dispatcher::DispatchWorker, service::Service};

@@ -13,8 +13,9 @@ use cluster_http::{
     has_claim,
     rate_limit::network_of,
 };
+use im_core::wire::pb;
 use platform_auth::{REMINDS_CLAIM, viewing::Viewing};
-use platform_http::protojson::{ProtoJson, pb};
+use platform_http::protojson::ProtoJson;
 use proto::{error::ErrorCode, id::StreamName};
 use state_chat::push::Address;
 use state_machine::check_length;

@@ -5,13 +5,13 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, JsonChange as _},
 };
+use im_core::wire::pb;
 use im_server::rest::ChatCaller;
 use jiff::tz::TimeZone;
-use platform_http::protojson::{ProtoJson, normalise, pb};
+use platform_http::protojson::{ProtoJson, normalise};
 use serde_json::{Map, Value};
-use state_chat::{
-    push,
-    push::{Preview, Push, PushCommand, QuietHours, QuietPeriod, Settings, SettingsChange},
+use state_chat::push::{
+    self, Preview, Push, PushCommand, QuietHours, QuietPeriod, Settings, SettingsChange,
 };
 
 use super::read;
@@ -59,7 +59,7 @@ fn quiet_hours_over(
     present: &pb::PushQuietHours,
     mut fields: Map<String, Value>,
 ) -> Result<Option<pb::PushQuietHours>, Error> {
-    normalise::rename(<pb::PushSettings as pb::Json>::NAME, &mut fields);
+    normalise::rename(<pb::PushSettings as pb::Json>::shape(), &mut fields);
     match fields.remove("quietHours") {
         Some(Value::Object(given)) if !given.is_empty() => {
             ProtoJson::<pb::PushQuietHours>::read_over(present, &given).map(Some)

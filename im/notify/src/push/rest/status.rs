@@ -2,12 +2,10 @@
 
 use axum::extract::State;
 use cluster_http::{Error, endpoint::ApiRequest};
+use im_core::wire::pb;
 use im_server::rest::ChatCaller;
-use platform_http::protojson::{ProtoJson, pb};
-use state_chat::{
-    push,
-    push::{Dispatch, Kind},
-};
+use platform_http::protojson::ProtoJson;
+use state_chat::push::{self, Dispatch, Kind};
 use state_machine::jobs::Job;
 
 use super::{read, targets::is_served, wire_kind};

@@ -6,17 +6,14 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, PathParameters},
 };
-use im_core::requests;
+use im_core::{requests, wire::pb};
 use im_server::rest::ChatCaller;
-use platform_http::protojson::{ProtoJson, pb};
+use platform_http::protojson::ProtoJson;
 use proto::{
     error::{ErrorCode, NodeError},
     store::View,
 };
-use state_chat::{
-    push,
-    push::{Address, ApnsAddress, Kind, Push, PushCommand, Target, TargetId},
-};
+use state_chat::push::{self, Address, ApnsAddress, Kind, Push, PushCommand, Target, TargetId};
 
 use super::{read, wire_kind};
 use crate::{

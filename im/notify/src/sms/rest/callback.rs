@@ -10,7 +10,8 @@ use cluster_http::{
     Error,
     endpoint::{Anonymous, ApiRequest, Content, Endpoint, Endpoints, PathParameters, Unread},
 };
-use platform_http::protojson::{ProtoJson, pb};
+use im_core::wire::pb;
+use platform_http::protojson::ProtoJson;
 use proto::error::{ErrorCode, NodeError};
 use state_chat::sms::SmsCommand;
 

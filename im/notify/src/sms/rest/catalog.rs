@@ -7,13 +7,14 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use im_core::wire::pb;
 use im_server::rest::ChatCaller;
-use platform_http::protojson::{ProtoJson, pb};
+use platform_http::protojson::ProtoJson;
 use proto::error::{ErrorCode, NodeError};
 use serde::{Deserialize, Serialize};
 use state_chat::sms::{
-    Category, Channel, Kind, SmsCommand, catalog,
-    catalog::{Catalog, Edit, Entry, Review, Spec, Usage},
+    Category, Channel, Kind, SmsCommand,
+    catalog::{self, Catalog, Edit, Entry, Review, Spec, Usage},
 };
 
 use super::{Answer, check_length, name, named, read_channel, read_language, write_channel};

@@ -14,9 +14,9 @@ use cluster_http::{
     endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, Unread},
     rate_limit::network_of,
 };
-use im_core::requests;
+use im_core::{requests, wire::pb};
 use im_server::{Mint, rest::ChatCaller, review};
-use platform_http::protojson::{ProtoJson, pb};
+use platform_http::protojson::ProtoJson;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{DeviceId, UserId},

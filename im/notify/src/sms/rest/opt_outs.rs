@@ -7,10 +7,14 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
 };
+use im_core::wire::pb;
 use im_server::rest::ChatCaller;
-use platform_http::protojson::{ProtoJson, pb};
+use platform_http::protojson::ProtoJson;
 use proto::error::ErrorCode;
-use state_chat::sms::{SmsCommand, opt_outs, opt_outs::OptOut};
+use state_chat::sms::{
+    SmsCommand,
+    opt_outs::{self, OptOut},
+};
 
 use super::{Answer, limit, masked, name, number, number_in, parameter};
 use crate::sms::{Sms, setup::Setup, stored_number};

@@ -5,14 +5,14 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
+use im_core::wire::pb;
 use im_server::rest::ChatCaller;
-use platform_http::protojson::{ProtoJson, pb};
+use platform_http::protojson::ProtoJson;
 use proto::{error::ErrorCode, im::UserId};
 use state_chat::sms::{
     Digest, SmsCommand,
     codes::{Proof, Purpose},
-    phones,
-    phones::{Authority, Binding, Phone},
+    phones::{self, Authority, Binding, Phone},
 };
 
 use super::{Answer, codes::typed_code, masked, number};

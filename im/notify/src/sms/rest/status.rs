@@ -5,15 +5,15 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
+use im_core::wire::pb;
 use im_server::rest::ChatCaller;
 use jiff::{civil::Date, tz::TimeZone};
-use platform_http::protojson::{ProtoJson, pb};
+use platform_http::protojson::ProtoJson;
 use proto::{error::ErrorCode, store::View, time::LogTime};
 use state_chat::sms::{
-    Dispatch, carriers,
-    carriers::Link,
-    counters,
-    counters::{Day, Row},
+    Dispatch,
+    carriers::{self, Link},
+    counters::{self, Day, Row},
     queue,
 };
 

@@ -9,12 +9,10 @@ use cluster_http::{
 };
 use cluster_store::FilesRequest;
 use futures_util::future::join_all;
-use platform_http::protojson::{ProtoJson, pb};
+use im_core::wire::pb;
+use platform_http::protojson::ProtoJson;
 use proto::{error::ErrorCode, id::NodeId, im::UserId, store::View, time::LogTime};
-use state_chat::{
-    files,
-    files::{File, FileCommand, FileId, Position},
-};
+use state_chat::files::{self, File, FileCommand, FileId, Position};
 
 use super::{Api, file_id, info, is_in_charge, is_in_reach, require_owner};
 use crate::{

@@ -1,11 +1,13 @@
 //! Rows in wire form.
 
-use im_core::requests::output;
+use im_core::{requests::output, wire::pb};
 use platform_formats::{Kind, MediaType};
-use platform_http::protojson::pb;
 use state_chat::{
     files::{Address, File, Part, Stored, Thumbnail, Usage, Variant},
-    model::{Content, message, message::Preview},
+    model::{
+        Content,
+        message::{self, Preview},
+    },
 };
 
 use super::Api;

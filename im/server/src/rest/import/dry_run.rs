@@ -5,8 +5,8 @@
 
 use axum::extract::State;
 use cluster_http::{Error, endpoint::ApiRequest};
-use im_core::requests;
-use platform_http::protojson::{ProtoJson, pb};
+use im_core::{requests, wire::pb};
+use platform_http::protojson::ProtoJson;
 
 use super::{ImportBody, Importer, history, import_friends, import_groups, import_members};
 use crate::{

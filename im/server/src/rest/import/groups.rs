@@ -1,8 +1,10 @@
 //! The import of groups, and of the channels of communities.
 
 use cluster_http::Error;
-use im_core::requests::{self, time};
-use platform_http::protojson::pb;
+use im_core::{
+    requests::{self, time},
+    wire::pb,
+};
 use proto::{
     im::id::{ClientKey, UserId},
     time::LogTime,

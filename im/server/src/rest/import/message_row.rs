@@ -108,5 +108,5 @@ pub(super) fn stand_ins(rows: &[Value], now: LogTime) -> Vec<Option<HistoryRow>>
 /// A row as if it had no other field.
 fn only_field(row: &Value, field: &str) -> Option<pb::MessageImport> {
     let fields = Map::from_iter([(field.to_owned(), row.get(field)?.clone())]);
-    normalise::read("MessageImport", fields, normalise::Transport::Rest).ok()
+    normalise::read(fields, normalise::Transport::Rest).ok()
 }

@@ -13,8 +13,11 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
-use im_core::requests::{self, output::member_failed, time};
-use platform_http::protojson::{ProtoJson, normalise::IgnoredKeys, pb};
+use im_core::{
+    requests::{self, output::member_failed, time},
+    wire::pb,
+};
+use platform_http::protojson::{ProtoJson, normalise::IgnoredKeys};
 use proto::{
     error::ErrorCode,
     im::{NewMember, id::GroupId},

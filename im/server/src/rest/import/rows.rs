@@ -2,10 +2,10 @@
 
 use axum::http::request::Parts;
 use cluster_http::{Error, endpoint::ApiRequest, error::FieldError, json::type_name, rest::pairs};
+use im_core::wire::pb::{self, shape::Shape};
 use platform_http::protojson::{
     ProtoJson,
     normalise::{self, IgnoredKeys, Transport},
-    pb,
 };
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
@@ -34,7 +34,7 @@ impl<T> Rows<T> {
 /// A body whose lists are not read yet.
 pub(crate) struct ImportBody {
     /// Its message in the schema.
-    message: &'static str,
+    message: Shape,
     fields: Map<String, Value>,
 }
 
@@ -47,16 +47,16 @@ impl ImportBody {
         if request.canonical.is_empty() {
             return Err(Error::Malformed("the body is missing"));
         }
-        Self::of_fields(T::NAME, &request.parts, request.fields, lists)
+        Self::of_fields(T::shape(), &request.parts, request.fields, lists)
     }
 
     fn of_fields(
-        message: &'static str,
+        message: Shape,
         parts: &Parts,
         mut fields: Map<String, Value>,
         lists: &[&str],
     ) -> Result<Self, Error> {
-        if message != <pb::ImportDryRun as pb::Json>::NAME {
+        if message.name != <pb::ImportDryRun as pb::Json>::NAME {
             refuse_dry_run(&fields, &pairs(parts.uri.query())?)?;
         }
 
@@ -105,7 +105,7 @@ impl ImportBody {
             return Err(Error::TooMany { what: "rows of one request", limit: IMPORT_MAX });
         }
 
-        let message = normalise::rows_of(self.message, list).unwrap_or_default();
+        let message = normalise::rows_of(self.message, list).ok_or(Error::Internal)?;
         let read = |(index, row)| match read_row(message, row) {
             Ok((row, ignored)) => (Ok(row), ignored),
             Err(fault) => {
@@ -119,7 +119,7 @@ impl ImportBody {
 }
 
 fn read_row<T: DeserializeOwned>(
-    message: &str,
+    message: Shape,
     row: Value,
 ) -> Result<(T, IgnoredKeys), FieldError> {
     let Value::Object(mut fields) = row else {

@@ -1,6 +1,6 @@
 //! The routes of conversations.
 
-use platform_http::protojson::pb;
+use im_core::wire::pb;
 use proto::error::ErrorCode;
 
 use super::{Route, route};

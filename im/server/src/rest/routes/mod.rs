@@ -10,7 +10,7 @@ mod messages;
 mod users;
 
 use cluster_http::endpoint::{Content, Endpoint};
-use platform_http::protojson::pb;
+use im_core::wire::pb;
 use proto::error::ErrorCode;
 
 use super::ChatCaller;
@@ -95,7 +95,7 @@ impl Route {
 
 #[cfg(test)]
 mod tests {
-    use platform_http::protojson::pb;
+    use im_core::wire::pb;
 
     use crate::rest::fields::{Kind, kind};
 

@@ -1,6 +1,6 @@
 //! The routes of a user's account, devices and relations.
 
-use platform_http::protojson::pb;
+use im_core::wire::pb;
 use proto::error::ErrorCode;
 
 use super::{Route, route};
