@@ -10,7 +10,7 @@ use live_core::{
         AUDIO_TRACK, Tracks, VIDEO_TRACK,
         read::{BOX_BYTES_MAX, BoxWalker, FileSection},
     },
-    record::{Mp4Concat, Mp4Repair, Template, finished, is_name},
+    record::{Mp4Concat, Template, finished, is_name},
     url_signing::{AccessRequest, AccessRules, Action, Protocol, StreamAccess, sign},
 };
 
@@ -118,11 +118,11 @@ pub fn codec_configuration(data: &[u8]) {
 pub fn recording_file(data: &[u8]) {
     let (pieces, whole) = pieces(data);
     assert!(whole <= data.len() as u64, "more is whole than there is");
-    let mut both: Option<(Mp4Repair, Mp4Concat)> = None;
+    let mut both: Option<(Mp4Concat, Mp4Concat)> = None;
     for piece in pieces.iter().chain(&pieces) {
         match (piece, &mut both) {
             (FileSection::Head(head), None) => {
-                both = Some((Mp4Repair::new(head.clone()), Mp4Concat::new(head.clone())))
+                both = Some((Mp4Concat::new(head.clone()), Mp4Concat::new(head.clone())))
             }
             (FileSection::Head(head), Some((_, joiner))) => {
                 assert_eq!(joiner.next(head), Ok(()), "a file differs from itself")
@@ -144,7 +144,7 @@ pub fn recording_file(data: &[u8]) {
         }
     }
     if let Some((mender, joiner)) = both {
-        let _ = (mender.end("show_{endTime}.mp4.part"), joiner.end("all.mp4".to_owned()));
+        let _ = (mender.end_truncated("show_{endTime}.mp4.part"), joiner.end("all.mp4".to_owned()));
     }
 }
 
