@@ -1,17 +1,19 @@
-//! The operator's HTTP API for nodes, stored bytes, backups, jobs and the feature level, and its
-//! client.
+//! Running a cluster: joining, health, backups and upgrades, with their HTTP API and its client.
 //!
-//! Codemap: `api` the server, with `routes`, `storage_routes` and `backup_routes`; `model` its
-//! JSON; `client` requests to it; `commands` and `storage_commands` what `stoa cluster` does;
-//! `backup` backups and their restoring; `cancellation` of their export; `output` what they print;
-//! `upgrade` rolling upgrades; `process` status and restart of a node's process; `monitor` and
-//! `monitor_routes` its health and figures; `build_info` the version line; `site` where a node is;
-//! `regions` the nearest nodes, which anybody may ask for; `faults` what is wrong with a node's
-//! data; `upkeep` its scrub and compaction, with `upkeep_routes` and `upkeep_commands`;
-//! `survey` gathers the findings for the health, the metric and `status_command`;
-//! `webhook_routes` the events that are set aside; `export_key` the keys of egresses in a bucket;
-//! `log_time` the reset of the cluster's time.
+//! One part of this crate runs in a node. The other runs in the operator's `stoa` command, and
+//! reaches a running node only by that API.
+//!
+//! Codemap, in a node: [`join`] how it becomes a member; `process` its program, vitals and upkeep,
+//! which other nodes ask for; `site` where it is; `survey` gathers the facts of all members, which
+//! [`health`] judges; `api` the routes; [`Admin`] what routes and surveys work with.
+//!
+//! In the command: [`commands`] what `stoa cluster` does; `upgrade` rolling upgrades; [`backup`]
+//! backups and their restoring; `client` requests to the API; `output` what they print.
+//!
+//! In both: `model` the API's JSON; `export_key` the keys of egresses in a bucket; `build_info` the
+//! version line.
 
+mod admin;
 mod api;
 pub mod backup;
 mod build_info;
@@ -28,10 +30,12 @@ mod survey;
 mod upgrade;
 
 pub use self::{
-    api::{endpoints, log_time::reset_time, nodes::Admin, read_body},
+    admin::Admin,
+    api::endpoints,
     build_info::BuildInfo,
     client::Client,
     commands::{
+        reset_time,
         status::{StatusCommand, Unwell},
         storage as storage_commands,
         upkeep::{compact, scrub},
@@ -41,11 +45,9 @@ pub use self::{
     process::{
         ConfigurationProbe, EnginesProbe, Process, ReadinessProbe,
         faults::FAULT_KINDS,
-        monitor::{MetricsProbe, Monitor},
-        round_trips_between, site_report_of,
+        monitor::{MetricsProbe, Monitor, notices_of_parts},
         upkeep::{EraseFiles, NodeFiles, Upkeep, UpkeepSettings},
     },
-    site::{Coordinates, Site, SiteReport},
-    survey::notices_of_parts,
+    site::{Coordinates, Site},
     upgrade::Upgrade,
 };

@@ -21,11 +21,11 @@ pub struct Site {
 /// A node's answer to a survey. It crosses the mesh, so new fields need defaults.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct SiteReport {
+pub(crate) struct SiteReport {
     /// Where the node is.
-    pub site: Site,
+    pub(crate) site: Site,
     /// Whether its `/readyz` passes.
-    pub is_ready: bool,
+    pub(crate) is_ready: bool,
     /// Measured by the node that asks.
     #[serde(skip)]
     pub(crate) round_trip: Option<Duration>,

@@ -21,26 +21,20 @@ use platform_runtime::{
     background::{PacedWriter, ScratchFile},
     spawn,
 };
-use proto::{
-    error::{ErrorCode, Retry},
-    time::LogTime,
-};
+use proto::error::{ErrorCode, Retry};
 use serde::Deserialize;
 use state_cluster::backups::{BackupCommand, Backups, StoredBackup};
 
+use super::{
+    AdminApi,
+    cancellation::{WhileAwaited, run_while_awaited},
+    malformed, read_body, refused,
+};
 use crate::{
     Admin,
-    api::{
-        AdminApi,
-        cancellation::{WhileAwaited, run_while_awaited},
-        nodes::{RETRY_AFTER, malformed, refused},
-        read_body,
-    },
-    model::{BackupReport, LastBackup},
+    model::{BackupReport, CONFIRMED_HEADER, RETRY_AFTER},
 };
 
-/// `true` if the rows have every write that was acknowledged before the request.
-pub(crate) const CONFIRMED_HEADER: &str = "x-stoa-backup-confirmed";
 /// A backup leaves so much of the disk, which is a file of the log and as much again.
 const KEPT_FOR_LOG_BYTES: u64 = 128 << 20;
 /// Bytes of one piece.
@@ -71,25 +65,14 @@ pub(crate) struct BackupQuery {
     without_leader: bool,
 }
 
-pub(crate) fn endpoints() -> Endpoints<AdminApi> {
+pub(super) fn endpoints() -> Endpoints<AdminApi> {
     Endpoints::default()
         .serve(ROWS, rows)
         .serve(RECORD, record)
         .merge(super::backup_locations::endpoints())
 }
 
-impl LastBackup {
-    pub(crate) fn new(StoredBackup { at, index }: StoredBackup, now: LogTime) -> Self {
-        Self { at: at.0, age_seconds: now.as_secs().saturating_sub(at.as_secs()), index }
-    }
-}
-
 impl Admin {
-    /// The last backup that was reported as stored.
-    pub(crate) fn last_backup(&self) -> Option<LastBackup> {
-        Some(LastBackup::new(self.log.state().last_backup?, self.cluster.now()))
-    }
-
     /// Checks that a reported backup can be one of this cluster, and returns it with its sum.
     pub(crate) async fn verify_report(
         &self,

@@ -14,9 +14,9 @@ use futures_util::future::join_all;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::{AdminApi, malformed};
 use crate::{
     Admin,
-    api::{AdminApi, nodes::malformed},
     health::{
         figures::{Series, Window},
         verdict::Verdict,
@@ -93,7 +93,7 @@ struct NodeFigures {
     series: Series,
 }
 
-pub(crate) fn endpoints() -> Endpoints<AdminApi> {
+pub(super) fn endpoints() -> Endpoints<AdminApi> {
     Endpoints::default().serve(HEALTH, health).serve(FIGURES, figures)
 }
 

@@ -1,17 +1,23 @@
-//! What the endpoints of the admin API share, and all of them together.
+//! The operator's HTTP API: what its routes share, and all of them together.
+//!
+//! Codemap: `nodes` members, the feature level and jobs; `health` findings and figures; `storage`
+//! stored bytes, and the removal of a node; `upkeep` scrubs and compactions; `backup` the rows for
+//! one, with the `cancellation` of their export; `backup_locations` where backups go; `webhooks`
+//! events that are set aside; `log_time` the reset of the cluster's time; `regions` the nearest
+//! nodes, which anybody may ask for.
 
-pub(crate) mod backup;
-pub(crate) mod backup_locations;
+mod backup;
+mod backup_locations;
 mod cancellation;
 mod health;
-pub(crate) mod log_time;
-pub(crate) mod nodes;
+mod log_time;
+mod nodes;
 mod regions;
 mod storage;
 mod upkeep;
 mod webhooks;
 
-use std::sync::Arc;
+use std::{fmt::Display, sync::Arc};
 
 use axum::{
     body::Bytes,
@@ -21,9 +27,11 @@ use cluster_http::{
     Authenticator, Error, body,
     endpoint::{Endpoints, OperationSpec},
 };
+use cluster_raft::ChangeError;
+use proto::error::{ErrorCode, NodeError, Retry};
 use serde_json::{Map, Value};
 
-use crate::Admin;
+use crate::{Admin, model::RETRY_AFTER};
 
 /// The largest body of an operator's request, in bytes. All have a few short fields.
 const BODY_BYTES_MAX: usize = 64 << 10;
@@ -55,7 +63,7 @@ pub fn endpoints(admin: Arc<Admin>) -> Endpoints<()> {
 ///
 /// # Errors
 /// It is too large, or breaks off.
-pub async fn read_body(request: Request) -> Result<Bytes, Error> {
+pub(crate) async fn read_body(request: Request) -> Result<Bytes, Error> {
     let read = body::read(request.into_body(), BODY_BYTES_MAX).await;
     read.map_err(|body::TooLarge| Error::TooLarge { limit: BODY_BYTES_MAX })
 }
@@ -79,4 +87,25 @@ impl FromRef<AdminApi> for Authenticator {
     fn from_ref(api: &AdminApi) -> Self {
         api.authenticator.clone()
     }
+}
+
+/// The answer to a change of the cluster that was not made.
+fn unchanged(error: ChangeError) -> Error {
+    match error {
+        ChangeError::NoLeader => {
+            refused(ErrorCode::NoLeader, error.to_string(), Retry::After(RETRY_AFTER))
+        }
+        ChangeError::CatchesUp(_) => {
+            refused(ErrorCode::ClusterUnchanged, error.to_string(), Retry::After(RETRY_AFTER))
+        }
+        error => refused(ErrorCode::ClusterUnchanged, error.to_string(), Retry::Never),
+    }
+}
+
+fn refused(code: ErrorCode, message: String, retry: Retry) -> Error {
+    Error::Refused(NodeError { code, message, retry })
+}
+
+fn malformed(cause: impl Display) -> Error {
+    NodeError::new(ErrorCode::MalformedRequest, cause).into()
 }

@@ -1,6 +1,6 @@
 //! Routes of the admin API about members, the feature level and jobs.
 
-use std::{collections::BTreeMap, fmt::Display, path::PathBuf, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc};
 
 use axum::{
     Json,
@@ -14,32 +14,27 @@ use cluster_http::{
     Caller, Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, Unread},
 };
-use cluster_log::LogClient;
-use cluster_raft::{ChangeError, ClusterHandle, Member, Role};
-use cluster_store::Store;
+use cluster_raft::{ChangeError, Member, Role};
 use futures_util::future::join_all;
-use platform_auth::Keys;
 use proto::{
-    error::{ErrorCode, NodeError, Retry},
+    error::{ErrorCode, Retry},
     id::NodeId,
 };
 use state_cluster::joins::{self, Joins};
 
+use super::{AdminApi, malformed, read_body, refused, unchanged};
 use crate::{
-    api::{AdminApi, read_body},
+    admin::Admin,
     model::{
-        AddNodeRequest, Advice, Job, Jobs, LevelStatus, Levels, Node, RestartQuery, Status,
-        VoterChange,
+        AddNodeRequest, Advice, Job, Jobs, LevelStatus, Levels, Node, RETRY_AFTER, RestartQuery,
+        Status, VoterChange,
     },
-    process::{Process, monitor::Monitor, upkeep::Upkeep},
     survey::Survey,
     upgrade::check_restart,
 };
 
 /// The status is most needed when a disk hangs, so it does without the rows after this long.
 const ROWS_READ_WITHIN: std::time::Duration = std::time::Duration::from_secs(5);
-/// After this long a refused change may be tried again.
-pub(crate) const RETRY_AFTER: std::time::Duration = std::time::Duration::from_secs(1);
 
 const NODES: Endpoint<Caller> = Endpoint::get(
     "/v1/nodes",
@@ -78,30 +73,7 @@ const RAISE: Endpoint<Caller> =
 const JOBS: Endpoint<Caller> =
     Endpoint::get("/v1/jobs", Caller::NODE_ADMIN, "Lists the cluster's jobs.");
 
-/// What the routes work with.
-pub struct Admin {
-    /// This node's cluster.
-    pub cluster: ClusterHandle,
-    /// Its `cluster.voters`.
-    pub voters_max: usize,
-    pub process: Arc<Process>,
-    /// Its figures and vitals, which are kept for as long as the routes exist.
-    pub monitor: Arc<Monitor>,
-    /// Its scrubs and compactions, likewise.
-    pub upkeep: Arc<Upkeep>,
-    /// Its replicated state.
-    pub log: LogClient,
-    /// Its stored bytes.
-    pub store: Store,
-    /// The bucket of `live.store`, if there is one.
-    pub recordings_bucket: Option<platform_files::Bucket>,
-    /// Where a backup lies while it is sent.
-    pub data: PathBuf,
-    /// The API keys.
-    pub keys: Keys,
-}
-
-pub(crate) fn endpoints() -> Endpoints<AdminApi> {
+pub(super) fn endpoints() -> Endpoints<AdminApi> {
     Endpoints::default()
         .serve(NODES, nodes)
         .serve(ADD, add)
@@ -291,24 +263,4 @@ async fn jobs(
     _: ApiRequest<Caller, Unread>,
 ) -> Result<Json<Jobs>, Error> {
     Ok(Json(Jobs { jobs: admin.log.state().jobs.all().map(Job::from).collect() }))
-}
-
-pub(crate) fn unchanged(error: ChangeError) -> Error {
-    match error {
-        ChangeError::NoLeader => {
-            refused(ErrorCode::NoLeader, error.to_string(), Retry::After(RETRY_AFTER))
-        }
-        ChangeError::CatchesUp(_) => {
-            refused(ErrorCode::ClusterUnchanged, error.to_string(), Retry::After(RETRY_AFTER))
-        }
-        error => refused(ErrorCode::ClusterUnchanged, error.to_string(), Retry::Never),
-    }
-}
-
-pub(crate) fn refused(code: ErrorCode, message: String, retry: Retry) -> Error {
-    Error::Refused(NodeError { code, message, retry })
-}
-
-pub(crate) fn malformed(cause: impl Display) -> Error {
-    NodeError::new(ErrorCode::MalformedRequest, cause).into()
 }

@@ -28,14 +28,11 @@ use serde::Deserialize;
 use state_cluster::objects::Record;
 use tokio::time::{Instant, sleep};
 
+use super::{AdminApi, answers_accepted, malformed, refused, unchanged};
 use crate::{
     Admin,
-    api::{
-        AdminApi, answers_accepted,
-        nodes::{RETRY_AFTER, malformed, refused, unchanged},
-    },
     export_key::{self, is_media, is_own},
-    model::{ScrubStarted, UploadedPage, UploadedRecording},
+    model::{RETRY_AFTER, ScrubStarted, UploadedPage, UploadedRecording},
     output::listed,
 };
 
@@ -124,7 +121,7 @@ pub(crate) struct UploadedQuery {
     after: String,
 }
 
-pub(crate) fn endpoints() -> Endpoints<AdminApi> {
+pub(super) fn endpoints() -> Endpoints<AdminApi> {
     Endpoints::default()
         .serve(REMOVE, remove)
         .serve(STATUS, status)

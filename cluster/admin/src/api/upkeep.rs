@@ -16,12 +16,10 @@ use proto::{
     id::NodeId,
 };
 
+use super::{AdminApi, answers_accepted, malformed, refused};
 use crate::{
     Admin,
-    api::{
-        AdminApi, answers_accepted,
-        nodes::{RETRY_AFTER, malformed, refused},
-    },
+    model::RETRY_AFTER,
     process::upkeep::model::{UpkeepRefusal, UpkeepRun, UpkeepStatus, UpkeepTask},
 };
 
@@ -48,7 +46,7 @@ const STATUS: Endpoint<Caller> = Endpoint::get(
 
 type NodePath = Result<Path<u16>, PathRejection>;
 
-pub(crate) fn endpoints() -> Endpoints<AdminApi> {
+pub(super) fn endpoints() -> Endpoints<AdminApi> {
     Endpoints::default().serve(SCRUB, scrub).serve(COMPACT, compact).serve(STATUS, status)
 }
 

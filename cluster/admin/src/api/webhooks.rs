@@ -18,10 +18,8 @@ use state_machine::outbox::{
     set_aside::{self, SetAside},
 };
 
-use crate::{
-    Admin,
-    api::{AdminApi, nodes::malformed},
-};
+use super::{AdminApi, malformed};
+use crate::Admin;
 
 /// The events of one page.
 const PAGE_MAX: usize = 100;
@@ -89,7 +87,7 @@ impl From<&SetAside> for SetAsideWebhook {
     }
 }
 
-pub(crate) fn endpoints() -> Endpoints<AdminApi> {
+pub(super) fn endpoints() -> Endpoints<AdminApi> {
     Endpoints::default().serve(LIST, list).serve(RESEND, resend).serve(DELETE, delete)
 }
 

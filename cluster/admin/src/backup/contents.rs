@@ -19,7 +19,7 @@ use super::{
     position::Position,
     reader::{Flaw, Reader, Reading, SharedFile, Verified},
     rows::Rows,
-    uploaded::UploadedRecordings,
+    uploaded_list::UploadedRecordings,
     warn,
 };
 use crate::output::{Progress, quantity, say};

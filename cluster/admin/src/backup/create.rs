@@ -27,7 +27,7 @@ use super::{
     retention::Retention,
     rows::{self, Rows},
     show_faults,
-    uploaded::UploadedRecordings,
+    uploaded_list::UploadedRecordings,
     warn,
     writer::Writer,
 };

@@ -10,10 +10,10 @@ use super::{
     catalog::{ROWS, parse_key},
     location::Location,
     lock::{LEASES, is_lease},
-    prune::is_shared_file,
     receipt::{CONTESTED, RECEIPT},
-    uploaded::UPLOADED,
+    uploaded_list::UPLOADED,
     warn,
+    writer::is_shared_file,
 };
 use crate::output::megabytes;
 

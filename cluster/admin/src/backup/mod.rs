@@ -13,15 +13,18 @@
 //! Codemap: the commands are `create`, `list`, `check`, `prune` and `restore`, with its
 //! `restore_mark` and what it repeats of a `later` one. `places` is what the cluster knows of its
 //! locations, `retention` which backups stay, and `leftovers` what a bucket hides.
-//! `rows`, `fetch` and `uploaded` ask the node. `catalog` the backups of a location; `manifest`
-//! what each says of itself; `position` which may follow which; `contents` one backup, opened.
-//! `writer` and `reader` move single files through their `encoding`, to and from a `location`,
-//! under its `lock`, by way of a `local_file`.
+//! `rows`, `fetch` and `uploaded` ask the node, for each file by a `download`; `uploaded_list` is
+//! what a backup has of the bucket. A restore puts files back by `to_bucket`, and writes the
+//! `rosters` of closed groups. A `receipt` tells a cluster from its clone. `catalog` the backups of
+//! a location; `manifest` what each says of itself; `position` which may follow which; `contents`
+//! one backup, opened. `writer` and `reader` move single files through their `encoding`, to and
+//! from a `location`, under its `lock`, by way of a `local_file`.
 
 mod catalog;
 mod check;
 mod contents;
 mod create;
+mod download;
 mod encoding;
 mod fetch;
 mod later;
@@ -43,7 +46,9 @@ mod rosters;
 mod rows;
 #[cfg(test)]
 mod tests;
+mod to_bucket;
 mod uploaded;
+mod uploaded_list;
 mod writer;
 
 use std::io::Write as _;

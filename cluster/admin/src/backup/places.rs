@@ -17,9 +17,11 @@ use super::{
     warn,
 };
 use crate::{
-    api::backup_locations::{KnownLocation, KnownLocations, LocationReport, PATH},
     client::{ANSWER_WITHIN, Client},
-    model::Status,
+    model::{
+        Status,
+        locations::{KnownLocation, KnownLocations, LocationReport, PATH},
+    },
     output::say,
 };
 

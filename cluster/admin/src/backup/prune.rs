@@ -3,12 +3,11 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context as _, ensure};
-use cluster_store::{Collection, PartName};
 
 use super::{
     catalog::{Backup, Catalog},
     contents::Stored,
-    encoding::{Encoding, Identities},
+    encoding::Identities,
     leftovers,
     location::Location,
     lock::Lock,
@@ -16,9 +15,9 @@ use super::{
     receipt::{self, CONTESTED},
     retention::{Quota, Retention},
     show_faults,
-    uploaded::{UPLOADED, is_recording_name},
+    uploaded_list::UPLOADED,
     warn,
-    writer::list_shared,
+    writer::{is_shared_file, list_shared},
 };
 use crate::output::{quantity, say};
 
@@ -227,16 +226,4 @@ async fn delete_all_but(location: &Location, needed: &BTreeSet<String>) -> anyho
         }
     }
     Ok(deleted)
-}
-
-/// Whether a key is that of a shared file, or of its checksum.
-pub(super) fn is_shared_file(key: &str) -> bool {
-    let file = key.strip_suffix(CHECKSUM_SUFFIX).unwrap_or(key);
-    let (name, _) = Encoding::split(file.rsplit('/').next().unwrap_or_default());
-    let has_own_name = name.parse::<PartName>().is_ok() || is_recording_name(name);
-
-    let mut folders = key.split('/');
-    let (first, second) = (folders.next().unwrap_or_default(), folders.next());
-    let is_collection = Collection::ALL.map(Collection::name).contains(&first);
-    has_own_name && (first == UPLOADED || (is_collection && second == Some("stored")))
 }

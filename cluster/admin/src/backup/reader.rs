@@ -233,3 +233,8 @@ impl fmt::Display for Flaw {
         }
     }
 }
+
+/// The fault of a restore that needs a flawed file.
+pub(super) fn cannot_restore(shown: &str, flaw: &Flaw) -> String {
+    format!("{shown}: {flaw}. Put a sound copy there, or restore another backup")
+}

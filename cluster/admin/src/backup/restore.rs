@@ -13,7 +13,7 @@ use std::{
 use anyhow::{Context as _, bail, ensure};
 use cluster_raft::{Member, StartError};
 use cluster_store::{Part, Settings, VolumeSettings, copy_path, own_folder};
-use platform_files::{Bucket, Creation, Ownership, Presence, disk};
+use platform_files::{Bucket, Ownership, Presence, disk};
 use platform_runtime::spawn;
 use proto::id::NodeId;
 use state_chat::callbacks;
@@ -26,11 +26,12 @@ use super::{
     later::LaterBackup,
     local_file::LocalFile,
     location::move_into_place,
-    reader::{Flaw, Reader, SharedFile, Verified},
+    reader::{Reader, SharedFile, Verified, cannot_restore},
     restore_mark::RestoreMark,
     rows::Inventory,
     show_faults,
-    uploaded::UploadedRecordings,
+    to_bucket::{lacks_bucket, to_bucket},
+    uploaded_list::UploadedRecordings,
     warn,
 };
 use crate::output::{Progress, quantity, say};
@@ -343,43 +344,4 @@ async fn to_disk(
         move_into_place(partial.path(), to).await?;
     }
     Ok(verdict)
-}
-
-/// Uploads a file of the backup as `name`, if it is sound. `presence` is what the bucket shows
-/// there. A file that it hides is never replaced, since it may be newer.
-pub(super) async fn to_bucket(
-    reader: &Reader,
-    file: &SharedFile,
-    bucket: &Bucket,
-    name: &str,
-    presence: Presence,
-) -> Verified<()> {
-    let (reading, content) = match reader.read_to_file(&file.key).await? {
-        Ok(read) => read,
-        Err(flaw) => return Ok(Err(flaw)),
-    };
-    if let Err(flaw) = reader.judge(file, reading).await? {
-        return Ok(Err(flaw));
-    }
-
-    let put = bucket.put(name, tokio::fs::File::open(content.path()).await?);
-    if presence == Presence::Hidden {
-        let creation = bucket.if_absent(put).await?;
-        ensure!(
-            creation != Creation::Unverifiable,
-            "the keys cannot see whether {} exists, so the restore could replace a newer file: let them read and list in the bucket, and restore again",
-            bucket.location(name)
-        );
-    } else {
-        put.await?;
-    }
-    Ok(Ok(()))
-}
-
-pub(super) fn cannot_restore(shown: &str, flaw: &Flaw) -> String {
-    format!("{shown}: {flaw}. Put a sound copy there, or restore another backup")
-}
-
-pub(super) fn lacks_bucket(name: &str, store: &str) -> String {
-    format!("{name}: its bytes were in S3: configure {store}, whose bucket may be a new one")
 }

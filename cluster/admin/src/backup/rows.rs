@@ -15,8 +15,8 @@ use state_cluster::objects::{self, Collection, Object, Part, PartName};
 
 use super::{encoding::Encoding, local_file::LocalFile, position::Position, reader::SharedFile};
 use crate::{
-    api::backup::CONFIRMED_HEADER,
     client::Client,
+    model::CONFIRMED_HEADER,
     output::{Progress, megabytes, quantity},
 };
 

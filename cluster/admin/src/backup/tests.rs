@@ -24,7 +24,7 @@ use super::{
     restore_mark::{RestoreMark, refuse_unfinished_restore},
     retention::Retention,
     rows::{Inventory, Rows},
-    uploaded::{UploadedRecordings, shared_file},
+    uploaded_list::{UploadedRecordings, shared_file},
     writer::Writer,
 };
 use crate::model::UploadedRecording;

@@ -32,13 +32,14 @@ use std::time::Duration;
 use anyhow::Context as _;
 use platform_files::{Bucket, Presence};
 use reqwest::Method;
-use serde::{Deserialize, Serialize};
 
 use super::{
-    encoding::{Encoded, Encoding, checksum_text},
-    fetch::{self, Cause, Copied},
-    reader::{Flaw, Reader, SharedFile},
-    restore::{cannot_restore, lacks_bucket, to_bucket},
+    download::{self, Cause},
+    encoding::Encoded,
+    fetch::Copied,
+    reader::{Reader, cannot_restore},
+    to_bucket::{lacks_bucket, to_bucket},
+    uploaded_list::{UploadedRecordings, shared_file},
     warn,
     writer::Writer,
 };
@@ -49,36 +50,10 @@ use crate::{
     output::{Progress, quantity},
 };
 
-/// The location's folder for the versions of recordings.
-pub(super) const UPLOADED: &str = "uploaded";
 /// How long a page of the listing may take. The node may need many requests to the bucket for it.
 const PAGE_TIMEOUT: Duration = Duration::from_mins(10);
 
-/// One backup's list of the bucket's recordings: the content of `rows/TIME.uploaded`.
-#[derive(Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub(super) struct UploadedRecordings {
-    /// The versions whose bytes are in the location.
-    pub(super) recordings: Vec<UploadedRecording>,
-    /// A sentence for each recording, in the bucket or in a node's folder, that the backup lacks,
-    /// and for a listing that failed. They are stored because a later check could not tell from
-    /// the rows.
-    pub(super) omissions: Vec<String>,
-    /// Tells a backup that has lost its manifest from one of 0.3.0, which never had one.
-    #[serde(default)]
-    pub(super) has_manifest: bool,
-}
-
 impl UploadedRecordings {
-    /// The list of a new backup.
-    pub(super) fn new() -> Self {
-        Self { has_manifest: true, ..Self::default() }
-    }
-
-    pub(super) fn parse(json: &[u8]) -> Result<Self, Flaw> {
-        serde_json::from_slice(json).map_err(|error| Flaw::Unreadable(error.into()))
-    }
-
     /// Fills this list from the bucket, and copies the versions that the location lacks. `copied`
     /// counts those downloads. With `skips_other_folders`, the media in folders that no egress is
     /// known to have used is another program's. Fails only if the location cannot be written.
@@ -133,20 +108,6 @@ impl UploadedRecordings {
         Ok(())
     }
 
-    /// The end of a command's summary, such as ", and 3 recordings of the bucket"; empty without
-    /// recordings.
-    pub(super) fn as_clause(&self) -> String {
-        match self.recordings.len() {
-            0 => String::new(),
-            count => format!(", and {} of the bucket", quantity(count, "recording")),
-        }
-    }
-
-    /// The location's files that this list needs.
-    pub(super) fn shared_files(&self, encoding: &Encoding) -> impl Iterator<Item = SharedFile> {
-        self.recordings.iter().map(|recording| shared_file(recording, encoding))
-    }
-
     /// Uploads the listed recordings that `bucket` lacks. `None`: `live.store` is not configured.
     ///
     /// Returns the faults, which fail a restore without `--force`: the backup's omissions, and a
@@ -189,19 +150,6 @@ impl UploadedRecordings {
     }
 }
 
-/// The location's file for one version of a recording, named by a hash of its name, size and entity
-/// tag. So a new version never replaces one that an older backup lists.
-pub(super) fn shared_file(recording: &UploadedRecording, encoding: &Encoding) -> SharedFile {
-    let UploadedRecording { name, bytes, tag } = recording;
-    let version = checksum_text(format!("{name}\n{bytes}\n{tag}").as_bytes());
-    SharedFile { key: encoding.key(&format!("{UPLOADED}/{version}")), content: None }
-}
-
-/// Whether `name` has the form that [`shared_file`] gives: a 32-byte hash in hexadecimal.
-pub(super) fn is_recording_name(name: &str) -> bool {
-    hex::decode(name).is_ok_and(|checksum| checksum.len() == 32)
-}
-
 /// The page of the bucket's listing after `cursor`, which is empty for the first page. The node
 /// makes cursors that need no escaping.
 async fn list_page(node: &Client, cursor: &str) -> anyhow::Result<UploadedPage> {
@@ -224,8 +172,8 @@ async fn copy_recording(
     }
 
     let route = format!("/v1/storage/uploaded/{}", export_key::encode(&recording.name));
-    let pieces = match fetch::request(node, &route).await {
-        Ok(response) => fetch::pieces(response),
+    let pieces = match download::request(node, &route).await {
+        Ok(response) => download::pieces(response),
         Err(cause) => return Ok(Err(cause)),
     };
 

@@ -4,17 +4,17 @@ use std::{cell::RefCell, collections::BTreeMap, io};
 
 use anyhow::Context as _;
 use axum::body::Bytes;
-use cluster_store::Collection;
+use cluster_store::{Collection, PartName};
 use futures_util::Stream;
 
 use super::{
     catalog::Catalog,
     contents::Stored,
+    download::{Cause, is_interruption},
     encoding::{Encoded, Encoder, Encoding, Identities},
-    fetch::{Cause, is_interruption},
     location::Location,
-    reader::SharedFile,
-    uploaded::UPLOADED,
+    reader::{CHECKSUM_SUFFIX, SharedFile},
+    uploaded_list::{UPLOADED, is_recording_name},
 };
 
 /// The files by which a node, or another location, marks a folder or a bucket as its own.
@@ -151,4 +151,16 @@ pub(super) async fn list_shared(location: &Location) -> anyhow::Result<BTreeMap<
     }
     files.retain(|key, _| key.starts_with(UPLOADED) || key.split('/').nth(1) == Some("stored"));
     Ok(files)
+}
+
+/// Whether a key is that of a shared file, or of its checksum.
+pub(super) fn is_shared_file(key: &str) -> bool {
+    let file = key.strip_suffix(CHECKSUM_SUFFIX).unwrap_or(key);
+    let (name, _) = Encoding::split(file.rsplit('/').next().unwrap_or_default());
+    let has_own_name = name.parse::<PartName>().is_ok() || is_recording_name(name);
+
+    let mut folders = key.split('/');
+    let (first, second) = (folders.next().unwrap_or_default(), folders.next());
+    let is_collection = Collection::ALL.map(Collection::name).contains(&first);
+    has_own_name && (first == UPLOADED || (is_collection && second == Some("stored")))
 }

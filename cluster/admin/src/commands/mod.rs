@@ -1,4 +1,7 @@
-//! Operator commands, which print their outcome.
+//! What `stoa cluster` does. Each command prints its outcome.
+//!
+//! Codemap: this file has those about members, jobs, the feature level and the time; `status` shows
+//! the cluster; [`storage`] stored bytes; `upkeep` scrubs and compactions.
 
 pub(crate) mod status;
 pub mod storage;
@@ -13,7 +16,7 @@ use reqwest::Method;
 
 use crate::{
     client::{ANSWER_WITHIN, Client, refusal},
-    model::{AddNodeRequest, Jobs},
+    model::{AddNodeRequest, Jobs, RESET_PATH, TimeReset},
     output::{say, show_jobs, show_level},
 };
 
@@ -27,6 +30,20 @@ const LOOK_EVERY: Duration = Duration::from_secs(2);
 pub async fn jobs(target: &Client) -> anyhow::Result<()> {
     let answer = target.ask(Method::GET, "/v1/jobs", None, Some(ANSWER_WITHIN)).await?;
     show_jobs(&serde_json::from_slice::<Jobs>(&answer.bytes().await?)?.jobs)
+}
+
+/// Sets the cluster's time back to the clock, and says by how much.
+///
+/// # Errors
+/// The node does not answer or refuses.
+pub async fn reset_time(target: &Client) -> anyhow::Result<()> {
+    let answer = target.ask(Method::POST, RESET_PATH, None, None).await?;
+    match serde_json::from_slice::<TimeReset>(&answer.bytes().await?)?.back_seconds {
+        0 => say("the cluster's time is not ahead of the clock, so nothing was changed"),
+        seconds => say(&format!(
+            "the cluster's time went back by {seconds} s; what was dated or scheduled while it was ahead keeps its date"
+        )),
+    }
 }
 
 /// Asks to `hold`, `release` or `raise` the feature level, and shows it.

@@ -5,9 +5,9 @@ use std::io::Write as _;
 use futures_util::future::join_all;
 use reqwest::Method;
 
+use super::compare_keys;
 use crate::{
     client::{ANSWER_WITHIN, Client},
-    commands::compare_keys,
     health::verdict::Severity,
     model::Status,
     output::{say, show},

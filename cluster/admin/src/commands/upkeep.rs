@@ -6,10 +6,10 @@ use anyhow::{bail, ensure};
 use reqwest::Method;
 use tokio::time::{Instant, sleep};
 
+use super::{is_in_progress, storage};
 use crate::{
-    api::nodes::RETRY_AFTER,
     client::{ANSWER_WITHIN, Client, refusal},
-    commands::{is_in_progress, storage},
+    model::RETRY_AFTER,
     output::{megabytes, say},
     process::upkeep::model::{UpkeepOutcome, UpkeepRun, UpkeepStatus, UpkeepTask},
 };

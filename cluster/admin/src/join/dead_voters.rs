@@ -88,7 +88,7 @@ impl DeadVoterWatch {
 
         let mesh = &cluster.mesh();
         let asked = reachable.difference(&self.surveyed).map(|node| async move {
-            Some((*node, crate::site_report_of(mesh, *node).await?.site.region))
+            Some((*node, crate::process::site_report_of(mesh, *node).await?.site.region))
         });
         for (node, region) in join_all(asked).await.into_iter().flatten() {
             self.surveyed.insert(node);
@@ -110,7 +110,7 @@ impl DeadVoterWatch {
         let mut candidates = voters.candidates().await?;
         for node in candidates.clone().into_keys() {
             // One that drains, is being removed or stands aside would be the next to replace.
-            let report = crate::site_report_of(&mesh, node).await;
+            let report = crate::process::site_report_of(&mesh, node).await;
             if !report.is_some_and(|report| report.is_ready) {
                 candidates.remove(&node);
             }

@@ -22,11 +22,11 @@ use serde::{Deserialize, Serialize};
 use state_cluster::joins::{self, JoinCommand, Joins, TokenDigest};
 
 use crate::{
+    api::read_body,
     join::{
         credential::{Token, TokenKind, random, unhex},
         service::JoinService,
     },
-    read_body,
 };
 
 pub(crate) const PATH: &str = "/v1/join-tokens";

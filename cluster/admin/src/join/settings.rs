@@ -239,7 +239,7 @@ impl Settings {
 
     /// The id of a node that neither its disk nor a cluster gives one.
     #[must_use]
-    pub fn first_id(&self) -> NodeId {
+    pub(crate) fn first_id(&self) -> NodeId {
         NodeId(self.node.unwrap_or(1))
     }
 

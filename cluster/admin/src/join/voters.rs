@@ -176,7 +176,7 @@ impl Voters {
             let mesh = cluster.mesh();
             let voters = voters.clone();
             measurements.spawn(async move {
-                let round_trips = crate::round_trips_between(&mesh, node, &voters).await?;
+                let round_trips = crate::process::round_trips_between(&mesh, node, &voters).await?;
                 let reaches_all = round_trips.len() == voters.len();
                 reaches_all.then_some((node, round_trips.into_iter().max()?))
             });
@@ -192,7 +192,7 @@ impl Voters {
         }
 
         let mesh = self.cluster.mesh();
-        let measured = crate::round_trips_between(&mesh, node, &self.near_voters()).await;
+        let measured = crate::process::round_trips_between(&mesh, node, &self.near_voters()).await;
         measured.into_iter().flatten().all(|round_trip| self.cluster.is_near(round_trip))
     }
 

@@ -1,12 +1,25 @@
-//! JSON bodies of the admin API. A new field needs a default, because the commands also read the
-//! answers of the previous release.
+//! JSON bodies of the admin API, and the names that both its ends know. A new field needs a
+//! default, because the commands also read the answers of the previous release.
 
-use proto::level::Level;
+pub(crate) mod locations;
+
+use std::time::Duration;
+
+use proto::{level::Level, time::LogTime};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use state_cluster::backups::StoredBackup;
 use state_machine::jobs;
 
 use crate::health::verdict::{Finding, Severity};
+
+/// After this long a refused change may be tried again.
+pub(crate) const RETRY_AFTER: Duration = Duration::from_secs(1);
+/// The header that is `true` if a backup's rows have every write that was acknowledged before the
+/// request.
+pub(crate) const CONFIRMED_HEADER: &str = "x-stoa-backup-confirmed";
+/// The route that sets the time back.
+pub(crate) const RESET_PATH: &str = "/v1/time/reset";
 
 /// A node that is to become part of the cluster.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
@@ -233,6 +246,12 @@ pub(crate) struct LastBackup {
     pub(crate) index: u64,
 }
 
+impl LastBackup {
+    pub(crate) fn new(StoredBackup { at, index }: StoredBackup, now: LogTime) -> Self {
+        Self { at: at.0, age_seconds: now.as_secs().saturating_sub(at.as_secs()), index }
+    }
+}
+
 /// A backup that the command has stored.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -352,4 +371,12 @@ impl From<&jobs::Job> for Job {
             last_error: error.or(job.last_error.as_ref()).cloned(),
         }
     }
+}
+
+/// What a reset of the cluster's time has done.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct TimeReset {
+    /// The seconds by which the time went back. It is 0 if the time was not ahead.
+    pub(crate) back_seconds: u64,
 }

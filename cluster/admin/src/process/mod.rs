@@ -1,4 +1,11 @@
 //! A node's process: its program, its readiness, and requests to restart it.
+//!
+//! Other nodes ask the process for all that only this node knows. Its monitor and its upkeep start
+//! later and attach themselves, so it cannot answer for them while the node starts or ends.
+//!
+//! Codemap: `rpc` requests between processes; `on_disk` the program that a restart would run;
+//! `faults` what is wrong with the node's data; `monitor` its vitals and figures; `upkeep` its
+//! scrubs and compactions.
 
 pub(crate) mod faults;
 pub(crate) mod monitor;
@@ -27,7 +34,7 @@ use tokio::{
     time::timeout,
 };
 
-pub use self::rpc::{round_trips_between, site_report_of};
+pub(crate) use self::rpc::{round_trips_between, site_report_of};
 use self::{faults::NodeFaults, monitor::Monitor, on_disk::OnDisk, upkeep::Upkeep};
 use crate::{
     build_info::BuildInfo,

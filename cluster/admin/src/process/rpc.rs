@@ -10,14 +10,16 @@ use proto::id::NodeId;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::time::timeout;
 
-use super::Process;
+use super::{
+    Process,
+    upkeep::model::{UpkeepRefusal, UpkeepRun, UpkeepStatus, UpkeepTask},
+};
 use crate::{
     health::{
         figures::{Series, Window},
         verdict::{Fault, Vitals},
     },
     model::ProcessStatus,
-    process::upkeep::model::{UpkeepRefusal, UpkeepRun, UpkeepStatus, UpkeepTask},
     site::SiteReport,
 };
 
@@ -193,12 +195,12 @@ impl Process {
 }
 
 /// The site and readiness of another node, if it answers.
-pub async fn site_report_of(mesh: &Mesh, node: NodeId) -> Option<SiteReport> {
+pub(crate) async fn site_report_of(mesh: &Mesh, node: NodeId) -> Option<SiteReport> {
     ask(mesh, node, &Request::Site, SITE_WITHIN).await
 }
 
 /// The round trips from another node to those of `to` that it has a link to, if it answers.
-pub async fn round_trips_between(
+pub(crate) async fn round_trips_between(
     mesh: &Mesh,
     from: NodeId,
     to: &[NodeId],

@@ -15,7 +15,6 @@ use std::{
 use cluster_mesh::Transport as _;
 use cluster_raft::{Hello, Role, Status};
 use futures_util::future::join_all;
-use parking_lot::Mutex;
 use platform_runtime::spawn;
 use proto::{
     error::{ErrorCode, NodeError},
@@ -24,7 +23,6 @@ use proto::{
 use state_cluster::joins;
 use tokio::time::{Instant, timeout, timeout_at};
 
-pub use self::notices::notices_of_parts;
 use crate::{
     Admin,
     health::verdict::{Facts, FindingCounts, Member, Objects, Verdict, count_findings},
@@ -57,21 +55,6 @@ pub(crate) struct Survey {
 pub(crate) struct Learners {
     pub(crate) standbys: Vec<NodeId>,
     pub(crate) never_voting: BTreeSet<NodeId>,
-}
-
-/// What the last survey has found, for the metric.
-#[derive(Default)]
-pub(crate) struct LatestFindings {
-    counts: Mutex<Option<(Instant, FindingCounts)>>,
-    /// Held by the one survey that scrapes wait for.
-    renewal: Arc<tokio::sync::Mutex<()>>,
-}
-
-impl LatestFindings {
-    fn younger_than(&self, age: Duration) -> Option<FindingCounts> {
-        let counts = self.counts.lock();
-        counts.as_ref().filter(|(at, _)| at.elapsed() < age).map(|(_, counts)| counts.clone())
-    }
 }
 
 impl Admin {
@@ -129,8 +112,7 @@ impl Admin {
         };
 
         let verdict = facts.verdict();
-        let counts = count_findings(&verdict.findings);
-        *self.monitor.findings.counts.lock() = Some((Instant::now(), counts));
+        self.monitor.findings.set(count_findings(&verdict.findings));
         let (storage, learners) = (storage.ok(), learners.unwrap_or_default());
         Survey { facts, verdict, status, storage, learners }
     }

@@ -4,11 +4,12 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use cluster_raft::{Role, Status};
-use platform_runtime::{conditions, conditions::Condition};
+use platform_runtime::conditions::Condition;
 use proto::{error::NodeError, id::NodeId};
+use state_cluster::backups;
 
 use super::{Hellos, Learners};
-use crate::{Admin, health::verdict::Notice, output::listed};
+use crate::{Admin, health::verdict::Notice, model::locations::KnownLocation, output::listed};
 
 /// For nightly backups, of which one may be late.
 const BACKUP_HOURS_MAX: u64 = 36;
@@ -70,12 +71,6 @@ const BACKUP_STOPPED: Condition = Condition::new(
     "/docs/operating/backup.html#list-backups-and-their-locations",
 );
 
-/// What the parts of this process know to be wrong.
-#[must_use]
-pub fn notices_of_parts() -> Vec<Notice> {
-    conditions::current().into_iter().map(|(condition, text)| notice(condition, text)).collect()
-}
-
 impl Admin {
     pub(super) fn notices(
         &self,
@@ -87,7 +82,7 @@ impl Admin {
     ) -> Vec<Notice> {
         let mut notices = Vec::new();
         let mut add = |condition: Condition, texts: Vec<String>| {
-            notices.extend(texts.into_iter().map(|text| notice(condition, text)));
+            notices.extend(texts.into_iter().map(|text| Notice::new(condition, text)));
         };
 
         add(ADDRESS_WRONG, self.wrong_addresses(hellos));
@@ -170,21 +165,36 @@ impl Admin {
         paused.map(|it| format!("The after-callback {} is paused.", it.terms.name)).collect()
     }
 
+    /// A sentence for each location whose backups have stopped, or whose last one has failed.
+    /// `None`: the cluster knows no location.
+    pub(super) async fn stopped_locations(&self) -> Result<Option<Vec<String>>, NodeError> {
+        let known = self.known_locations().await?;
+        let failed_jobs = self.log.read(backups::failed_jobs).await?;
+        if known.is_empty() && failed_jobs.is_empty() {
+            return Ok(None);
+        }
+
+        let stopped = known.into_iter().filter(|known| known.overdue || known.failed);
+        let sentence = |known: KnownLocation| {
+            let hours = known.last_backup.age_seconds / 3_600;
+            let failure = if known.failed {
+                ", and a later one has failed, or a check has found damage"
+            } else {
+                ""
+            };
+            format!("The last good backup to {known} was stored {hours} hours ago{failure}.")
+        };
+        let failures = failed_jobs.iter().map(|name| {
+            format!("The backup job for {name} fails, or a check has found damage there.")
+        });
+        Ok(Some(stopped.map(sentence).chain(failures).collect()))
+    }
+
     /// A cluster that never had a backup is not meant to have any, for all that it knows.
     fn old_backup(&self) -> Option<String> {
         let hours = self.last_backup()?.age_seconds / 3_600;
         (hours >= BACKUP_HOURS_MAX)
             .then(|| format!("The last whole backup was stored {hours} hours ago."))
-    }
-}
-
-fn notice(condition: Condition, text: String) -> Notice {
-    Notice {
-        name: condition.name.to_owned(),
-        is_critical: condition.is_critical,
-        text,
-        action: condition.remedy.to_owned(),
-        manual: condition.manual.to_owned(),
     }
 }
 

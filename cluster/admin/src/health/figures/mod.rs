@@ -9,10 +9,11 @@ use std::collections::{BTreeMap, VecDeque};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-pub use self::sample::{Counters, Gauges, Reading, Sample};
+pub(crate) use self::sample::Sample;
+pub use self::sample::{Counters, Gauges, Reading};
 
 /// The time between two samples.
-pub const SAMPLE_S: u64 = 10;
+pub(crate) const SAMPLE_S: u64 = 10;
 const MINUTE_S: u64 = 60;
 const HOUR_S: u64 = 60 * MINUTE_S;
 const DAY_S: u64 = 24 * HOUR_S;
@@ -21,7 +22,7 @@ const APART_S: u64 = HOUR_S + 2 * MINUTE_S;
 
 /// The samples of the last day: at most one for each ten seconds of an hour, and for each minute.
 #[derive(Debug, Default)]
-pub struct History {
+pub(crate) struct History {
     /// One for each minute before `recent`, the oldest first.
     minutes: VecDeque<Sample>,
     recent: VecDeque<Sample>,
@@ -29,27 +30,27 @@ pub struct History {
 
 /// A stretch of time, cut into steps that end at multiples of their length.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Window {
+pub(crate) struct Window {
     /// The beginning, in seconds since the Unix epoch.
-    pub from: u64,
+    pub(crate) from: u64,
     /// The end, likewise.
-    pub to: u64,
+    pub(crate) to: u64,
     /// The length of a step, in seconds.
-    pub step: u64,
+    pub(crate) step: u64,
 }
 
 /// A node's figures in a window. Steps in which the node did not run are left out.
 #[derive(Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub struct Series {
+pub(crate) struct Series {
     /// The end of each step, in seconds since the Unix epoch.
-    pub at: Vec<u64>,
+    pub(crate) at: Vec<u64>,
     /// For each figure, a value for each step; `None` where there was nothing to measure.
-    pub figures: BTreeMap<String, Vec<Option<f64>>>,
+    pub(crate) figures: BTreeMap<String, Vec<Option<f64>>>,
 }
 
 impl History {
     /// Adds the newest sample. If the clock was set back, what now lies in the future is dropped.
-    pub fn push(&mut self, sample: Sample) {
+    pub(crate) fn push(&mut self, sample: Sample) {
         for samples in [&mut self.recent, &mut self.minutes] {
             while samples.pop_back_if(|last| last.at_s > sample.at_s).is_some() {}
         }
@@ -63,13 +64,13 @@ impl History {
     }
 
     /// All samples, the oldest first. Pushed into an empty history, they make the same one.
-    pub fn samples(&self) -> impl Iterator<Item = &Sample> {
+    pub(crate) fn samples(&self) -> impl Iterator<Item = &Sample> {
         self.minutes.iter().chain(&self.recent)
     }
 
     /// The figures of the samples that end in `window`.
     #[must_use]
-    pub fn series(&self, Window { from, to, step }: Window) -> Series {
+    pub(crate) fn series(&self, Window { from, to, step }: Window) -> Series {
         let step = step.max(SAMPLE_S);
         let mut steps = VecDeque::new();
         for sample in self.samples().filter(|sample| from < sample.at_s && sample.at_s <= to) {
@@ -94,7 +95,7 @@ impl Window {
     ///
     /// # Errors
     /// A sentence that names the parameter which is out of its range.
-    pub fn new(
+    pub(crate) fn new(
         now_s: u64,
         to: Option<u64>,
         seconds: Option<u64>,

@@ -61,7 +61,7 @@ pub struct Counters {
 
 /// What a node measured in one stretch of time.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Sample {
+pub(crate) struct Sample {
     /// The end of the stretch, in seconds since the Unix epoch.
     pub(super) at_s: u64,
     /// How much of it was measured.
@@ -73,7 +73,7 @@ pub struct Sample {
 impl Sample {
     /// What happened between two readings of one process, which lie `seconds` apart.
     #[must_use]
-    pub fn between(before: &Reading, now: &Reading, seconds: f64, at_s: u64) -> Self {
+    pub(crate) fn between(before: &Reading, now: &Reading, seconds: f64, at_s: u64) -> Self {
         let counters = now.counters.zip(&before.counters, |now, before| (now - before).max(0.0));
         Self { at_s, seconds, gauges: now.gauges, counters }
     }

@@ -1,5 +1,6 @@
 //! What can be wrong with a cluster, how bad it is, and what to do.
 
+use platform_runtime::conditions::Condition;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -67,6 +68,19 @@ pub struct Notice {
     pub text: String,
     pub action: String,
     pub manual: String,
+}
+
+impl Notice {
+    /// The notice of a condition, with the text that says what has happened.
+    pub(crate) fn new(condition: Condition, text: String) -> Self {
+        Self {
+            name: condition.name.to_owned(),
+            is_critical: condition.is_critical,
+            text,
+            action: condition.remedy.to_owned(),
+            manual: condition.manual.to_owned(),
+        }
+    }
 }
 
 /// A trouble with its weight and its words.

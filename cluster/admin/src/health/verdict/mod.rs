@@ -94,68 +94,68 @@ pub enum Certificate {
 
 /// One member, as the judging node sees it.
 #[derive(Clone, Debug)]
-pub struct Member {
+pub(crate) struct Member {
     /// Its id.
-    pub node: u16,
+    pub(crate) node: u16,
     /// It counts towards the majority.
-    pub is_voter: bool,
+    pub(crate) is_voter: bool,
     /// The judging node has a link to it, or is it.
-    pub is_linked: bool,
+    pub(crate) is_linked: bool,
     /// `None`: it did not answer.
-    pub vitals: Option<Vitals>,
+    pub(crate) vitals: Option<Vitals>,
 }
 
 /// The stored objects of one collection that are not as they should be.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Objects {
+pub(crate) struct Objects {
     /// Its name.
-    pub collection: &'static str,
+    pub(crate) collection: &'static str,
     /// Those of which no member has a sound copy.
-    pub lost: u64,
+    pub(crate) lost: u64,
     /// Those that are on no member in reach.
-    pub unavailable: u64,
+    pub(crate) unavailable: u64,
     /// Those with too few copies.
-    pub under_replicated: u64,
+    pub(crate) under_replicated: u64,
 }
 
 /// All that the judging node knows.
 #[derive(Clone, Debug)]
-pub struct Facts {
+pub(crate) struct Facts {
     /// Seconds since the Unix epoch.
-    pub now_s: u64,
+    pub(crate) now_s: u64,
     /// The judging node.
-    pub node: u16,
+    pub(crate) node: u16,
     /// It knows a leader that has a majority.
-    pub has_leader: bool,
+    pub(crate) has_leader: bool,
     /// Most of the other voters refuse its links, because their membership lacks it. A node is not
     /// sent the entry that removes it.
-    pub is_disowned: bool,
+    pub(crate) is_disowned: bool,
     /// The members of its cluster.
-    pub members: Vec<Member>,
+    pub(crate) members: Vec<Member>,
     /// What each node has found wrong with its data. One whose disk hangs may report only this.
-    pub faults: Vec<(u16, Fault)>,
+    pub(crate) faults: Vec<(u16, Fault)>,
     /// The stored objects.
-    pub objects: Vec<Objects>,
+    pub(crate) objects: Vec<Objects>,
     /// What else is wrong with the cluster as a whole.
-    pub notices: Vec<Notice>,
+    pub(crate) notices: Vec<Notice>,
 }
 
 /// How a cluster is doing.
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "HealthVerdict")]
-pub struct Verdict {
+pub(crate) struct Verdict {
     /// That of the worst finding.
-    pub status: Severity,
+    pub(crate) status: Severity,
     /// One line: the worst finding with what to do, or that all is well.
-    pub summary: String,
+    pub(crate) summary: String,
     /// The worst first, and causes before their effects.
-    pub findings: Vec<Finding>,
+    pub(crate) findings: Vec<Finding>,
 }
 
 impl Facts {
     /// Judges the cluster.
     #[must_use]
-    pub fn verdict(&self) -> Verdict {
+    pub(crate) fn verdict(&self) -> Verdict {
         let of_members = self.members.iter().flat_map(|member| self.of_member(member));
         let troubles = (self.of_faults())
             .chain(self.of_leadership())
@@ -289,7 +289,7 @@ impl Facts {
     }
 
     /// The vitals of the members that answered.
-    pub fn reports(&self) -> impl Iterator<Item = (u16, &Vitals)> {
+    pub(crate) fn reports(&self) -> impl Iterator<Item = (u16, &Vitals)> {
         self.members.iter().filter_map(|member| Some((member.node, member.vitals.as_ref()?)))
     }
 }

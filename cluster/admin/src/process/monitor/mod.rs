@@ -2,6 +2,7 @@
 //! vitals. Nothing of it passes through the log, so it works without a quorum.
 
 mod file;
+mod findings;
 
 use std::{
     path::Path,
@@ -14,20 +15,18 @@ use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use platform_runtime::{
-    conditions::{Condition, MINUTE},
+    conditions::{self, Condition, MINUTE},
     spawn,
 };
 use tokio::time::{Instant, sleep};
 
-use self::file::FiguresFile;
+use self::{file::FiguresFile, findings::LatestFindings};
 use crate::{
     NodeFiles, Process,
     health::{
         figures::{History, Reading, SAMPLE_S, Sample, Series, Window},
-        verdict::Vitals,
+        verdict::{Notice, Vitals},
     },
-    notices_of_parts,
-    survey::LatestFindings,
 };
 
 const SAMPLE_MS: u64 = SAMPLE_S * 1_000;
@@ -129,6 +128,15 @@ impl Monitor {
         }
         now
     }
+}
+
+/// What the parts of this process know to be wrong.
+#[must_use]
+pub fn notices_of_parts() -> Vec<Notice> {
+    conditions::current()
+        .into_iter()
+        .map(|(condition, text)| Notice::new(condition, text))
+        .collect()
 }
 
 struct SavedFigures(Arc<Monitor>);
