@@ -21,7 +21,7 @@ use tokio::{
 
 use crate::{
     Operation, Placement, Redundancy, Volume, local_copy::LocalCopy, peer_protocol::Pieces,
-    read::LOCAL_PIECE_WITHIN,
+    volume::LOCAL_PIECE_WITHIN,
 };
 
 /// How long a new blob waits for a row that retains it.

@@ -10,22 +10,28 @@
 //! holder; a spare copy goes only after the holders have verified theirs; bytes are verified as
 //! they are read; nothing is deleted under another cluster's stamp, or by a possible clone.
 //!
-//! Codemap: `volume` a collection on this node, with its `folder`, its `space` and a `disk_watch`;
-//! `write` and `read` move bytes, `blobs` adds the rows of the library and of recordings;
-//! `local_copy` verifies ranges, and `verify` whole copies; `placement` decides, without I/O, where
-//! copies belong, by the nodes' `regions`; `upkeep` repairs, scrubs and deletes, where the `stamps`
-//! and the `machine` allow it; `census` counts, `status` shows the counts; `departure` hands a
-//! node's copies over; `readiness` what a node waits for after its start; `own_volumes` a folder
-//! that is missing, hangs or is full; `peers` requests between nodes, `transfers` their progress.
+//! Codemap: `config`; `volume` a collection on this node, with its `folder`, its `space`, a
+//! `disk_watch`, an `object_lock` and its `failures`; `write` and `read` move bytes, `blobs` adds
+//! the rows of the library and of recordings, `file_domain` those of chat; `known_parts` caches
+//! rows; `local_copy` verifies ranges, and `verify` whole copies, in shared `checks`; `placement`
+//! decides, without I/O, where copies belong, by the nodes' `regions` and `presence`; `upkeep`
+//! repairs, scrubs and deletes by an `agenda`, where the `stamps` and the `machine` allow it;
+//! `census` counts, `status` gathers the counts into a `report`; `departure` hands a node's copies
+//! over; `readiness` what a node waits for after its start; `own_volumes` a folder that is missing,
+//! hangs or is full; `peers` the store's requests between nodes, `transfers` their progress;
+//! [`peer_protocol`] how they and uploads travel.
 
+mod agenda;
 mod blobs;
 mod census;
+mod checks;
 mod config;
 mod departure;
 mod disk_watch;
 mod failures;
 mod file_domain;
 mod folder;
+mod known_parts;
 mod local_copy;
 mod machine;
 mod object_lock;
@@ -37,6 +43,7 @@ mod presence;
 mod read;
 mod readiness;
 mod regions;
+mod report;
 mod space;
 mod stamps;
 mod status;
@@ -65,18 +72,17 @@ pub use self::{
     local_copy::CachedCopy,
     own_volumes::{AT_RESERVE, refuse_unmounted},
     peers::FilesRequest,
+    report::{CollectionStatus, LostObject, NodeReport, NodeStatus, Status},
     space::Reservation,
     stamps::{TakenOver, find_stamp},
-    status::{CollectionStatus, LostObject, NodeReport, NodeStatus, Status},
     volume::Volume,
     write::{Placement, Redundancy},
 };
 use self::{
     census::CensusCache, config::ScrubSettings, departure::Departures, machine::Machine,
-    presence::Presence, readiness::Awaited, regions::Regions, stamps::StampedBucket,
-    upkeep::ScrubProgress,
+    peer_protocol::Peers, presence::Presence, readiness::Awaited, regions::Regions,
+    stamps::StampedBucket, upkeep::ScrubProgress,
 };
-use crate::peer_protocol::Peers;
 
 /// Rows that are read at once.
 const PAGE_ROWS: usize = 500;

@@ -2,7 +2,6 @@
 //! passes through here, unless the whole copy was verified just before.
 
 use std::{
-    collections::BTreeMap,
     io,
     ops::Range,
     path::PathBuf,
@@ -13,14 +12,10 @@ use std::{
 };
 
 use bytes::Bytes;
-use parking_lot::Mutex;
 use platform_files::checked::{BlockSums, CheckedFile, SumsSource};
 use state_cluster::objects::{Part, PartName};
 
 use crate::{Volume, verify::may_be_damage};
-
-/// Parts whose size and checksum are remembered. Beyond that, their rows are read again.
-const KNOWN_PARTS_MAX: usize = 4_096;
 
 /// A copy that a user of the store has downloaded, and keeps for a while.
 #[derive(Debug)]
@@ -41,25 +36,6 @@ impl CachedCopy {
     #[must_use]
     pub fn has_failed(&self) -> bool {
         self.has_failed.load(Ordering::Relaxed)
-    }
-}
-
-/// The sizes and checksums of parts that were read lately. They never change, so a segment of a
-/// video needs no row.
-#[derive(Default)]
-pub(crate) struct KnownParts(Mutex<BTreeMap<PartName, Part>>);
-
-impl KnownParts {
-    pub(crate) fn get(&self, name: &PartName) -> Option<Part> {
-        self.0.lock().get(name).copied()
-    }
-
-    pub(crate) fn insert(&self, name: &PartName, part: Part) {
-        let mut parts = self.0.lock();
-        if parts.len() >= KNOWN_PARTS_MAX {
-            parts.clear();
-        }
-        parts.insert(name.clone(), part);
     }
 }
 

@@ -18,14 +18,15 @@ use state_machine::blobs::Place;
 use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::{CachedCopy, Operation, Volume, local_copy::LocalCopy, peer_protocol::Pieces, peers};
+use crate::{
+    CachedCopy, Operation, Volume, local_copy::LocalCopy, peer_protocol::Pieces, peers,
+    volume::LOCAL_PIECE_WITHIN,
+};
 
 /// Pieces of one range that are asked for at once.
 const PIECES_AHEAD_MAX: usize = 3;
 /// What is read from this node's disk at once. A copy without sums is so read only once.
 const LOCAL_PIECE_BYTES: u64 = UNSUMMED_BYTES_MAX;
-/// The time for a piece from this node's disk, after which the other copies are tried.
-pub(crate) const LOCAL_PIECE_WITHIN: Duration = Duration::from_secs(3);
 /// The further time for it if there is no other. Its copy may have to be read whole first.
 const LAST_COPY_WITHIN: Duration = Duration::from_mins(1);
 

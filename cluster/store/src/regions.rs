@@ -3,23 +3,16 @@
 //! A node's region is remembered while it is down. One that this node has never heard from has
 //! none, and `placement` moves no copy because of it.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-    time::Duration,
-};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use parking_lot::Mutex;
 use proto::{backoff::Backoff, id::NodeId};
 use tokio::{sync::Notify, time::sleep};
 
-use crate::{Store, peers::StoreRequest};
+use crate::{Store, peers::StoreRequest, placement::RegionMap};
 
 /// The pause before a linked node that has not answered is asked again.
 const RETRIES: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_mins(10));
-
-/// The region of each node that is known to have one.
-pub(crate) type RegionMap = Arc<BTreeMap<NodeId, String>>;
 
 /// What this node knows of regions.
 #[derive(Default)]

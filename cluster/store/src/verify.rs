@@ -1,10 +1,9 @@
 //! Checking a whole copy against its checksum. A sound one gets the sums of its blocks, and a
 //! damaged one is set aside, to be replaced like a missing one.
 
-use std::{collections::BTreeMap, io, os::unix::fs::MetadataExt as _, sync::Arc, time::Duration};
+use std::{io, os::unix::fs::MetadataExt as _, sync::Arc, time::Duration};
 
 use futures_util::TryStreamExt as _;
-use parking_lot::Mutex;
 use platform_files::{
     checked::{BlockSummer, BlockSums, UNSUMMED_BYTES_MAX},
     disk,
@@ -13,51 +12,18 @@ use platform_runtime::spawn;
 use state_cluster::objects::{Object, ObjectId, Part, PartName};
 use tokio::{
     fs::{self, File},
-    sync::{Semaphore, watch},
+    sync::watch,
     time::sleep,
 };
 
-use crate::{Operation, Volume, failures::count_refusal};
+use crate::{Operation, Volume, checks::Verdict, failures::count_refusal};
 
 /// Checks that requests wait for, or whose results are kept.
 const CHECKS_MAX: usize = 256;
-/// Large copies that are read at once for those checks.
-const CONCURRENT_CHECKS_MAX: usize = 4;
 /// Shorter pauses are saved up, because timers count milliseconds.
 const PAUSE_MIN: Duration = Duration::from_millis(10);
 /// Linux's error for a sector that cannot be read.
 const EIO: i32 = 5;
-
-/// The checks that reads have asked for. All readers of a copy share one.
-pub(crate) struct Checks {
-    by_part: Mutex<BTreeMap<PartName, watch::Receiver<Option<Verdict>>>>,
-    turns: Semaphore,
-}
-
-/// What a whole copy turned out to be.
-#[derive(Clone)]
-enum Verdict {
-    Sound(BlockSums),
-    Missing,
-    Damaged {
-        inode: u64,
-        cause: &'static str,
-    },
-    /// It cannot be judged, as when the process has too many open files.
-    Unknown(Arc<io::Error>),
-}
-
-impl Default for Checks {
-    fn default() -> Self {
-        Self { by_part: Mutex::default(), turns: Semaphore::new(CONCURRENT_CHECKS_MAX) }
-    }
-}
-
-impl Checks {
-    pub(crate) fn forget(&self, name: &PartName) {
-        self.by_part.lock().remove(name);
-    }
-}
 
 /// Whether a failed read calls for a check of the whole copy.
 pub(crate) fn may_be_damage(error: &io::Error) -> bool {

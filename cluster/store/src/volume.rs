@@ -22,24 +22,25 @@ use tokio::time::timeout;
 
 use crate::{
     Failure, FolderError, LocalNode, Operation, Reservation, VolumeSettings,
+    agenda::Agenda,
+    checks::Checks,
     config::{VolumeKeys, copies_for},
     failures::{Failures, refusal},
     folder::Folder,
-    local_copy::KnownParts,
+    known_parts::KnownParts,
     object_lock::ObjectLocks,
     peer_protocol::Peers,
     placement::ClusterView,
-    read::LOCAL_PIECE_WITHIN,
     space::{Disks, Space},
     transfers::Transfers,
-    upkeep::Agenda,
-    verify::Checks,
 };
 
 /// How long a command waits for a leader.
 const APPLIED_WITHIN: Duration = Duration::from_secs(30);
 /// A client waits this long for the node that has its upload, and then begins again.
 const UPLOAD_LOST_AFTER: Duration = Duration::from_secs(60);
+/// The time for a piece from this node's disk, after which the other copies are tried.
+pub(crate) const LOCAL_PIECE_WITHIN: Duration = Duration::from_secs(3);
 
 /// A collection on this node.
 pub struct Volume {

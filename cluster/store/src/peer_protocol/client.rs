@@ -49,7 +49,7 @@ struct Call {
 }
 
 impl Peers {
-    /// Those that [`crate::peer_protocol::serve`] a channel.
+    /// Those that [`super::serve`] a channel.
     #[must_use]
     pub fn new(mesh: Mesh, channel: Channel) -> Self {
         let (forwards, reads) = (Semaphore::new(FORWARDS_MAX), Semaphore::new(READS_MAX));
@@ -104,7 +104,7 @@ impl Peers {
     ///
     /// # Errors
     /// The last node's failure, or none answers.
-    pub async fn copy(
+    pub(crate) async fn copy(
         &self,
         nodes: &mut Vec<NodeId>,
         request: &impl Serialize,
@@ -216,7 +216,11 @@ impl Peers {
 }
 
 /// The `reachable` nodes but `own`, in an order that spreads files with random `turns` evenly.
-pub fn others(reachable: impl IntoIterator<Item = NodeId>, own: NodeId, turns: u8) -> Vec<NodeId> {
+pub(crate) fn others(
+    reachable: impl IntoIterator<Item = NodeId>,
+    own: NodeId,
+    turns: u8,
+) -> Vec<NodeId> {
     let mut others: Vec<NodeId> = reachable.into_iter().filter(|node| *node != own).collect();
     let turns = usize::from(turns).checked_rem(others.len()).unwrap_or(0);
     others.rotate_left(turns);

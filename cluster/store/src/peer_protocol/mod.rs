@@ -16,8 +16,8 @@ pub mod upload;
 mod wire;
 
 pub use self::{
-    client::{Peers, others},
+    client::Peers,
     server::{Exchange, serve},
-    stalls::Patience,
-    wire::{Pieces, RETRY_AFTER, passing},
+    wire::{Pieces, RETRY_AFTER},
 };
+pub(crate) use self::{client::others, stalls::Patience};

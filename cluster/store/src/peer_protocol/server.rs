@@ -69,7 +69,7 @@ async fn greet_and_answer<R: DeserializeOwned, F: Future<Output = Result<(), Lin
 }
 
 impl Exchange {
-    /// Answers [`crate::peer_protocol::Peers::ask`].
+    /// Answers [`super::Peers::ask`].
     ///
     /// # Errors
     /// The link fails.
@@ -78,7 +78,7 @@ impl Exchange {
         self.sender.finish().await
     }
 
-    /// Answers [`crate::peer_protocol::Peers::read`]; `None` if this node has no copy.
+    /// Answers [`super::Peers::read`]; `None` if this node has no copy.
     ///
     /// # Errors
     /// The link fails.
@@ -88,11 +88,11 @@ impl Exchange {
         self.sender.finish().await
     }
 
-    /// Answers [`crate::peer_protocol::Peers::copy`].
+    /// Answers [`super::Peers::copy`].
     ///
     /// # Errors
     /// The link fails.
-    pub async fn reply_copied(self, taken: io::Result<()>) -> Result<(), LinkError> {
+    pub(crate) async fn reply_copied(self, taken: io::Result<()>) -> Result<(), LinkError> {
         let taken = taken.map_err(|error| {
             let is_full = error.kind() == io::ErrorKind::StorageFull;
             CopyFailure { is_full, reason: error.to_string() }
@@ -100,7 +100,7 @@ impl Exchange {
         self.reply(&taken).await
     }
 
-    /// Answers [`crate::peer_protocol::Peers::advance`] with what `advance` makes of the chunk's
+    /// Answers [`super::Peers::advance`] with what `advance` makes of the chunk's
     /// body.
     ///
     /// # Errors

@@ -35,11 +35,11 @@ impl Stalls {
 
 /// How long nodes that were asked may give no sign of work.
 #[derive(Clone, Copy)]
-pub struct Patience<'a> {
+pub(crate) struct Patience<'a> {
     /// The time for the last of them, after which the request fails.
-    pub silence_max: Duration,
+    pub(crate) silence_max: Duration,
     /// When a node last showed that it works on the request.
-    pub heard_at: &'a (dyn Fn(NodeId) -> Option<Instant> + Sync),
+    pub(crate) heard_at: &'a (dyn Fn(NodeId) -> Option<Instant> + Sync),
 }
 
 impl Patience<'_> {

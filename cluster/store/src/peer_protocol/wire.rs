@@ -15,7 +15,7 @@ pub const RETRY_AFTER: Duration = Duration::from_secs(1);
 pub type Pieces = BoxStream<'static, io::Result<Bytes>>;
 
 /// An error that a client may retry soon.
-pub fn passing(code: ErrorCode, message: impl Display) -> Error {
+pub(super) fn passing(code: ErrorCode, message: impl Display) -> Error {
     NodeError { retry: Retry::After(RETRY_AFTER), ..NodeError::new(code, message) }.into()
 }
 

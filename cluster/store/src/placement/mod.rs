@@ -1,12 +1,16 @@
 //! Where the copies of an object belong, and what a node does about it. Pure.
 
-use std::collections::BTreeSet;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use proto::id::NodeId;
 use state_cluster::objects::Object;
 use state_machine::blobs::Place;
 
-use crate::regions::RegionMap;
+/// The region of each node that is known to have one.
+pub(crate) type RegionMap = Arc<BTreeMap<NodeId, String>>;
 
 /// The cluster as one node sees it, for one collection.
 #[derive(Clone, Debug, PartialEq, Eq)]

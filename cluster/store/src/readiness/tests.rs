@@ -3,7 +3,10 @@
 use state_cluster::objects::Collection;
 
 use super::*;
-use crate::{census::Amount, placement::ClusterView, regions::RegionMap};
+use crate::{
+    census::Amount,
+    placement::{ClusterView, RegionMap},
+};
 
 const FILES: Collection = Collection::Files;
 const MINUTE: Duration = Duration::from_mins(1);

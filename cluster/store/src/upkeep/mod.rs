@@ -1,9 +1,8 @@
 //! Work that no request waits for. For a collection it begins with the cluster's first object.
 //!
-//! Codemap: `agenda` the reasons for work; `sweep` compares disk and rows; `repair` mends one
+//! Codemap: `sweep` compares disk and rows; `repair` mends one
 //! object; `orphans` bytes without a row; `trash` deletion from S3; `scrub` checksums.
 
-mod agenda;
 mod orphans;
 mod repair;
 mod scrub;
@@ -17,7 +16,7 @@ use platform_runtime::spawn;
 use state_cluster::objects::{self, ObjectId, Record};
 use state_machine::{Domain, blobs, chat_files};
 
-pub(crate) use self::{agenda::Agenda, scrub::ScrubProgress};
+pub(crate) use self::scrub::ScrubProgress;
 use crate::{Store, Volume, census, placement::Repair, regions, stamps};
 
 /// How soon a reason for work is noticed.

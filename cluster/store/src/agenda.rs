@@ -44,11 +44,11 @@ struct Work {
 
 impl Agenda {
     /// Notes that the log has changed some objects.
-    pub(super) fn on_event(&self) {
+    pub(crate) fn on_event(&self) {
         self.event.notify_one();
     }
 
-    pub(super) async fn until_event(&self) {
+    pub(crate) async fn until_event(&self) {
         self.event.notified().await;
     }
 
@@ -57,7 +57,7 @@ impl Agenda {
     }
 
     /// Asks for the first sweep. Until it has compared disk and rows, the node is checking.
-    pub(super) fn begin(&self) {
+    pub(crate) fn begin(&self) {
         let mut work = self.work.lock();
         work.requests += 1;
         work.awaited = work.requests;
@@ -85,29 +85,29 @@ impl Agenda {
     }
 
     /// Asks for a sweep when other nodes come into reach.
-    pub(super) fn wait_for_nodes(&self) {
+    pub(crate) fn wait_for_nodes(&self) {
         self.work.lock().wants_nodes = true;
     }
 
-    pub(super) fn wants_nodes(&self) -> bool {
+    pub(crate) fn wants_nodes(&self) -> bool {
         self.work.lock().wants_nodes
     }
 
-    pub(super) fn requests(&self) -> u64 {
+    pub(crate) fn requests(&self) -> u64 {
         self.work.lock().requests
     }
 
-    pub(super) fn take_suspects(&self) -> BTreeSet<ObjectId> {
+    pub(crate) fn take_suspects(&self) -> BTreeSet<ObjectId> {
         mem::take(&mut self.work.lock().suspects)
     }
 
     /// A sweep begins, and finds out afresh whether nodes are wanted.
-    pub(super) fn on_sweep(&self) {
+    pub(crate) fn on_sweep(&self) {
         self.work.lock().wants_nodes = false;
     }
 
     /// A sweep that began after `request` has compared disk and rows.
-    pub(super) fn on_compared(
+    pub(crate) fn on_compared(
         &self,
         request: u64,
         missing: BTreeSet<ObjectId>,
@@ -119,7 +119,7 @@ impl Agenda {
         work.spares.retain(|id, _| spares.contains(id));
     }
 
-    pub(super) fn set_missing(&self, id: &ObjectId, is_missing: bool) {
+    pub(crate) fn set_missing(&self, id: &ObjectId, is_missing: bool) {
         let mut work = self.work.lock();
         if is_missing {
             work.missing.insert(id.clone());
@@ -156,7 +156,7 @@ impl Agenda {
     }
 
     /// For how long this node's copy of an object has been spare.
-    pub(super) fn spare_for(&self, id: &ObjectId) -> Duration {
+    pub(crate) fn spare_for(&self, id: &ObjectId) -> Duration {
         self.work.lock().spares.entry(id.clone()).or_insert_with(Instant::now).elapsed()
     }
 
