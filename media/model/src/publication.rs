@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Fault, asset::FileRole, unit::Timestamp};
+use crate::{Fault, file::FileRole, unit::Timestamp};
 
 /// When a new asset is published.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -1,10 +1,8 @@
 //! Whether a file has the times of its asset. Only then can it stand for the whole.
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-
+pub use crate::file::Timeline;
 use crate::{
-    asset::{AssetFile, FileRole},
+    file::{AssetFile, FileRole},
     info::MediaInfo,
     step::Transcode,
     unit::Seconds,
@@ -14,16 +12,6 @@ use crate::{
 pub const DURATION_ERROR_S_MAX: f64 = 1.0;
 /// An `end` so many seconds before the input's cuts nothing off: people round the length.
 const ROUNDING_S_MAX: f64 = 0.1;
-
-/// Whose times a file has.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub enum Timeline {
-    /// It shows all of its asset, and nothing else.
-    Asset,
-    /// It is cut or has a head or tail, or was made from such a file. The asset does not play it.
-    Own,
-}
 
 impl Timeline {
     /// That of a file among the `files` of an asset that holds `whole`.

@@ -8,8 +8,9 @@ use std::borrow::Cow;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use crate::file::{TrackMethod, TrackOrigin};
 use crate::{
-    asset::{AssetFile, FileRole},
+    file::{AssetFile, FileRole},
     language::shortest_tag,
 };
 
@@ -19,32 +20,6 @@ pub const EMBEDDED_PREFIX: &str = "embedded-";
 pub const TRANSLATION_PREFIX: &str = "translation-";
 /// The characters of a label.
 pub const LABEL_CHARS_MAX: usize = 64;
-
-/// Who wrote a track. A person's goes before a file's, and that before a machine's.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
-)]
-#[serde(rename_all = "camelCase")]
-pub enum TrackOrigin {
-    /// A task made it.
-    Machine,
-    /// It came within the uploaded video.
-    File,
-    /// It was uploaded by itself.
-    Person,
-}
-
-/// How a machine made subtitles.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "camelCase")]
-pub enum TrackMethod {
-    /// It wrote down the speech.
-    Speech,
-    /// It read them in the picture.
-    Picture,
-    /// It translated.
-    Translation,
-}
 
 /// A track that viewers get.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

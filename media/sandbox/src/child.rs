@@ -12,9 +12,7 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-use crate::{
-    Program, Sandbox, Workspace, pressure::WorkerAllowance, priority, report::WorkerOutput,
-};
+use crate::{Program, Sandbox, pressure::WorkerAllowance, priority, report::WorkerOutput};
 
 /// Processor time without progress after which a worker is killed, in the kernel's ticks of 10 ms.
 /// Encoders that look far ahead need minutes for their first frame of 4K.
@@ -25,6 +23,14 @@ const STALL_S_MAX: u32 = 600;
 /// Longer lines are split.
 const LINE_BYTES_MAX: u64 = 4_096;
 
+/// What a piece of work shares with its workers: the order to end, and how they get on.
+#[derive(Clone, Debug)]
+pub(crate) struct WorkControl {
+    pub(crate) cancel: CancellationToken,
+    pub(crate) progress: watch::Sender<f64>,
+    pub(crate) waiting_for: watch::Sender<Option<WaitReason>>,
+}
+
 /// A running worker. Dropping it kills it.
 #[derive(Debug)]
 pub struct Child {
@@ -32,9 +38,7 @@ pub struct Child {
     duration: Duration,
     share: Range<f64>,
     is_live: bool,
-    cancel: CancellationToken,
-    progress: watch::Sender<f64>,
-    waiting_for: watch::Sender<Option<WaitReason>>,
+    control: WorkControl,
     /// Of a short step's worker: how much nicer than the node it is by now.
     niceness: Option<i32>,
     admission: watch::Receiver<WorkerAllowance>,
@@ -45,7 +49,8 @@ impl Child {
     pub(crate) fn new(
         process: process::Child,
         program: &Program,
-        workspace: &Workspace,
+        sandbox: &Sandbox,
+        control: WorkControl,
         niceness: Option<i32>,
     ) -> Self {
         Self {
@@ -53,12 +58,10 @@ impl Child {
             duration: program.duration,
             share: program.share.clone(),
             is_live: program.is_live,
-            cancel: workspace.cancel().clone(),
-            progress: workspace.progress().clone(),
-            waiting_for: workspace.waiting_for().clone(),
+            control,
             niceness,
-            admission: workspace.sandbox().admission(),
-            sandbox: workspace.sandbox().clone(),
+            admission: sandbox.admission(),
+            sandbox: sandbox.clone(),
         }
     }
 
@@ -94,7 +97,7 @@ impl Child {
         seconds.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tokio::select! {
-                () = self.cancel.cancelled() => return Err(Fault::cancelled()),
+                () = self.control.cancel.cancelled() => return Err(Fault::cancelled()),
                 is_open = read_line(stderr.as_mut(), &mut line), if stderr.is_some() => {
                     let text = String::from_utf8_lossy(&line);
                     if !text.trim().is_empty() && report.read(text.trim_end()) {
@@ -117,7 +120,7 @@ impl Child {
         if report.written_us > 0 && !self.duration.is_zero() {
             let done = Duration::from_micros(report.written_us).div_duration_f64(self.duration);
             let Range { start, end } = self.share;
-            self.progress.send_replace(start + (end - start) * done.min(1.0));
+            self.control.progress.send_replace(start + (end - start) * done.min(1.0));
         }
     }
 
@@ -133,7 +136,7 @@ impl Child {
         self.lower_priority(ticks);
         let is_starved =
             watchdog.is_slow(ticks) && self.process.id().is_some_and(priority::is_runnable);
-        self.waiting_for.send_replace(if is_suspended {
+        self.control.waiting_for.send_replace(if is_suspended {
             Some(WaitReason::Calls)
         } else {
             is_starved.then_some(WaitReason::Processor)
@@ -181,7 +184,7 @@ impl Child {
 impl Drop for Child {
     fn drop(&mut self) {
         self.signal(Signal::KILL);
-        self.waiting_for.send_replace(None);
+        self.control.waiting_for.send_replace(None);
     }
 }
 

@@ -1,5 +1,5 @@
 //! The sandbox of media workers: child processes that see one folder and no network, below calls in
-//! priority.
+//! priority. Also the engines that they run.
 //!
 //! A worker is a program of the system, such as `ffmpeg`. The node starts itself under the name
 //! [`launcher::NAME`], and that process confines itself and then becomes the worker.
@@ -7,7 +7,8 @@
 //! Codemap: [`Sandbox`] what a node can run; [`Workspace`] the folder of one piece of work;
 //! [`Program`] a command and its limits; [`Child`] a running one; `report` what it prints;
 //! `pressure` when calls need the processor; `priority` that of short steps; [`launcher`] the
-//! confinement; [`faces`] the worker that this crate builds in.
+//! confinement; [`faces`] a face detector that needs no engine; [`engines`] installs and finds
+//! programs and models; [`onnx`] the runtime of workers that run models.
 
 mod child;
 pub mod engines;
@@ -23,10 +24,10 @@ mod workspace;
 
 pub use self::{
     child::Child,
+    engines::{Engine, Engines, Installed, Role},
     pressure::ForwardedPackets,
     program::Program,
     report::refused_command,
     sandbox::{Sandbox, Settings},
     workspace::Workspace,
 };
-pub use crate::engines::{Engine, Engines, Installed, Role};

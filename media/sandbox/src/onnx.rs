@@ -155,12 +155,4 @@ impl Tensor {
     pub fn as_floats(&self) -> Result<&[f32], Failure> {
         Ok(self.0.try_extract_tensor()?.1)
     }
-
-    /// Its values.
-    ///
-    /// # Errors
-    /// They are not 64-bit integers.
-    pub fn as_integers(&self) -> Result<&[i64], Failure> {
-        Ok(self.0.try_extract_tensor()?.1)
-    }
 }

@@ -12,10 +12,9 @@ use std::{
 use media_model::{Fault, FaultKind};
 use platform_runtime::spawn;
 use tokio::{sync::watch, time::Interval};
-use tokio_util::sync::CancellationToken;
 
 use crate::{
-    ForwardedPackets, Workspace,
+    ForwardedPackets,
     engines::Engines,
     launcher,
     pressure::{Pressure, WorkerAllowance},
@@ -160,13 +159,10 @@ impl Sandbox {
         *self.0.admission.borrow() == WorkerAllowance::Open
     }
 
-    /// Makes an empty workspace, whose programs end at `cancel`.
-    ///
-    /// # Errors
-    /// The folder cannot be made.
-    pub fn workspace(&self, cancel: CancellationToken) -> Result<Workspace, Fault> {
+    /// A path for a new workspace.
+    pub(crate) fn unused_folder(&self) -> PathBuf {
         let number = self.0.workspaces.fetch_add(1, Ordering::Relaxed);
-        Workspace::create(self.clone(), self.0.settings.folder.join(number.to_string()), cancel)
+        self.0.settings.folder.join(number.to_string())
     }
 
     /// Checks that the disk of the workspaces has its reserve.

@@ -13,6 +13,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     Child, Program, Sandbox,
+    child::WorkControl,
     launcher::{self, Confinement, Yielding},
     priority,
 };
@@ -28,24 +29,26 @@ pub struct Workspace {
     sandbox: Sandbox,
     folder: PathBuf,
     admitted: Mutex<Vec<PathBuf>>,
-    cancel: CancellationToken,
-    progress: watch::Sender<f64>,
-    waiting_for: watch::Sender<Option<WaitReason>>,
+    control: WorkControl,
     is_short: bool,
 }
 
-impl Workspace {
-    pub(crate) fn create(
-        sandbox: Sandbox,
-        folder: PathBuf,
-        cancel: CancellationToken,
-    ) -> Result<Self, Fault> {
+impl Sandbox {
+    /// Makes an empty workspace, whose programs end at `cancel`.
+    ///
+    /// # Errors
+    /// The folder cannot be made.
+    pub fn workspace(&self, cancel: CancellationToken) -> Result<Workspace, Fault> {
+        let folder = self.unused_folder();
         fs::create_dir_all(&folder)?;
-        let (admitted, progress) = (Mutex::default(), watch::Sender::new(0.0));
-        let waiting_for = watch::Sender::new(None);
-        Ok(Self { sandbox, folder, admitted, cancel, progress, waiting_for, is_short: false })
+        let (progress, waiting_for) = (watch::Sender::new(0.0), watch::Sender::new(None));
+        let control = WorkControl { cancel, progress, waiting_for };
+        let admitted = Mutex::default();
+        Ok(Workspace { sandbox: self.clone(), folder, admitted, control, is_short: false })
     }
+}
 
+impl Workspace {
     /// Declares whether its work usually takes seconds, and somebody waits for it. Its programs
     /// then get a share of a busy processor.
     #[must_use]
@@ -57,7 +60,7 @@ impl Workspace {
     /// What keeps its running program from getting on.
     #[must_use]
     pub const fn waiting_for(&self) -> &watch::Sender<Option<WaitReason>> {
-        &self.waiting_for
+        &self.control.waiting_for
     }
 
     /// The niceness at which a program starts, if that is to follow the calls.
@@ -87,7 +90,7 @@ impl Workspace {
     /// Fires when the work is to end.
     #[must_use]
     pub const fn cancel(&self) -> &CancellationToken {
-        &self.cancel
+        &self.control.cancel
     }
 
     /// The sandbox that it belongs to.
@@ -99,7 +102,7 @@ impl Workspace {
     /// How far the work is, from 0 to 1. `ffmpeg` advances it; other work may set it.
     #[must_use]
     pub const fn progress(&self) -> &watch::Sender<f64> {
-        &self.progress
+        &self.control.progress
     }
 
     /// Runs a program to its end, and returns its standard output.
@@ -162,7 +165,7 @@ impl Workspace {
         let process = command.spawn().map_err(|error| {
             Fault::new(FaultKind::WorkerDied, format_args!("the worker did not start: {error}"))
         })?;
-        Ok(Child::new(process, program, self, niceness))
+        Ok(Child::new(process, program, &self.sandbox, self.control.clone(), niceness))
     }
 
     fn confinement(&self, program: &Program, path: &Path) -> Result<Confinement, Fault> {

@@ -15,7 +15,7 @@ use tokio::{
     io::AsyncWriteExt as _,
 };
 
-use crate::engines::{Error, Event, Pin, Report, error::AtPath as _, files, sources};
+use crate::engines::{Error, Event, Pin, Report, error::AtPath as _, files};
 
 const CONNECT_WITHIN: Duration = Duration::from_secs(15);
 const SILENCE_MAX: Duration = Duration::from_secs(120);
@@ -72,7 +72,7 @@ impl<'a> Download<'a> {
 
         for _ in 0..passes {
             self.complete(&partial).await?;
-            if sources::matches(&partial, self.pin).await? {
+            if files::matches(&partial, self.pin).await? {
                 return fs::rename(&partial, target).await.at(target);
             }
             files::remove(&partial)?;

@@ -7,8 +7,6 @@ use std::{
 
 use media_model::{Fault, FaultKind};
 
-use crate::engines::megabytes;
-
 /// Why an engine is not installed, or not whole.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
@@ -93,4 +91,10 @@ impl<T, E: Into<io::Error>> AtPath<T> for Result<T, E> {
     fn at(self, path: &Path) -> Result<T, Error> {
         self.map_err(|cause| Error::Io { path: path.to_owned(), cause: cause.into() })
     }
+}
+
+/// A size for people, rounded up.
+#[must_use]
+pub fn megabytes(bytes: u64) -> String {
+    format!("{} MB", bytes.div_ceil(1_000_000))
 }

@@ -1,4 +1,4 @@
-//! Checksums, sizes and durable writes of files. All but [`blocking`] block.
+//! Checksums, sizes and durable writes of files. All block, but for [`blocking`] and [`matches()`].
 
 use std::{
     fs::{self, File},
@@ -10,18 +10,12 @@ use std::{
 use aws_lc_rs::digest::{Context, SHA256};
 use platform_runtime::spawn;
 
-use crate::engines::{Error, error::AtPath as _};
+use crate::engines::{Error, Pin, error::AtPath as _};
 
 /// How much is read at a time.
 const PIECE_BYTES: u64 = 4 << 20;
 /// An installation leaves this much to the node that may run on the same disk.
 const RESERVE_BYTES: u64 = 512 << 20;
-
-/// A size for people, rounded up.
-#[must_use]
-pub fn megabytes(bytes: u64) -> String {
-    format!("{} MB", bytes.div_ceil(1_000_000))
-}
 
 /// Runs work on files off the runtime's threads.
 pub(crate) async fn blocking<T: Send + 'static>(
@@ -137,4 +131,13 @@ pub(crate) fn require_room(folder: &Path, bytes: u64) -> Result<(), Error> {
         }
         Ok(_) | Err(_) => Ok(()),
     }
+}
+
+/// Whether a file exists and is the pinned one.
+pub(crate) async fn matches(path: &Path, pin: &Pin) -> Result<bool, Error> {
+    if length(path) != pin.bytes {
+        return Ok(false);
+    }
+    let path = path.to_owned();
+    Ok(blocking(move || sha256(&path)).await? == pin.sha256)
 }

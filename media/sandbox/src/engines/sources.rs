@@ -9,6 +9,7 @@ use crate::engines::{
     Error, Origin, Pin,
     download::{self, Download},
     error::AtPath as _,
+    event::Report,
     files,
 };
 
@@ -16,24 +17,6 @@ use crate::engines::{
 pub const CONDA_FORGE: &str = "https://conda.anaconda.org/conda-forge";
 /// The server of the files of PyPI.
 pub const PYPI_FILES: &str = "https://files.pythonhosted.org";
-
-/// Receives the progress of a download.
-pub type Report<'a> = &'a (dyn Fn(Event<'_>) + Sync);
-
-/// Something that the operator may want to see.
-#[derive(Clone, Copy, Debug)]
-pub enum Event<'a> {
-    /// Another process is changing the folder.
-    Waiting,
-    /// An engine will be made of these files.
-    Planned(&'a [&'a Pin]),
-    /// So many bytes of a file are there.
-    Progress(&'a Pin, u64),
-    /// A download is tried again after this failure.
-    Retrying(&'a Error),
-    /// All files are there, and are being unpacked.
-    Unpacking,
-}
 
 /// The places that files are taken from.
 #[derive(Clone, Debug, Default)]
@@ -72,11 +55,11 @@ impl Sources {
         report: Report<'_>,
     ) -> Result<PathBuf, Error> {
         let target = downloads.join(&pin.name);
-        if matches(&target, pin).await? {
+        if files::matches(&target, pin).await? {
             return Ok(target);
         }
         for candidate in self.candidates(pin)? {
-            if matches(&candidate, pin).await? {
+            if files::matches(&candidate, pin).await? {
                 return Ok(candidate);
             }
         }
@@ -119,13 +102,4 @@ impl Sources {
         candidates.retain(|path| path.is_file() && files::length(path) == pin.bytes);
         Ok(candidates)
     }
-}
-
-/// Whether a file exists and is the pinned one.
-pub(crate) async fn matches(path: &Path, pin: &Pin) -> Result<bool, Error> {
-    if files::length(path) != pin.bytes {
-        return Ok(false);
-    }
-    let path = path.to_owned();
-    Ok(files::blocking(move || files::sha256(&path)).await? == pin.sha256)
 }

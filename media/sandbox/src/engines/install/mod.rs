@@ -1,6 +1,7 @@
 //! Installs and removes engines. An engine is made in a folder of its own, and takes the place of
 //! the earlier one in one step.
 
+mod choice;
 mod pairs;
 mod plan;
 #[cfg(test)]
@@ -18,7 +19,7 @@ use rustix::{
     io::Errno,
 };
 
-pub use self::plan::ModelChoice;
+pub use self::choice::ModelChoice;
 use self::{
     pairs::Pair,
     plan::{Plan, Weights},
@@ -247,7 +248,7 @@ impl<'a> Installer<'a> {
         sources: &Sources,
     ) -> Result<PathBuf, Error> {
         let installed = self.engines.folder_of(engine).join("models").join(&pin.name);
-        if crate::engines::sources::matches(&installed, pin).await? {
+        if files::matches(&installed, pin).await? {
             return Ok(installed);
         }
         sources.fetch(pin, &self.scratch.downloads(), self.report).await

@@ -7,6 +7,7 @@ use std::{
 
 use super::{
     Installer,
+    choice::ModelChoice,
     pairs::{self, Pair},
 };
 use crate::engines::{
@@ -14,32 +15,6 @@ use crate::engines::{
     installed::Manifest,
     whisper::{self, MAGIC},
 };
-
-/// Which model an engine gets.
-#[derive(Clone, Debug, Default)]
-pub enum ModelChoice {
-    /// The one that is installed, or else the default.
-    #[default]
-    Unchanged,
-    /// One of the catalog. For speech also any name for which there is a file `ggml-NAME.bin`.
-    Named(String),
-    /// The operator's own model: a GGUF file for language, or a folder for translation.
-    File(PathBuf),
-    /// For translation: these, beside those that are installed.
-    Several(Vec<Self>),
-}
-
-impl ModelChoice {
-    /// The operator's files and folders that it names.
-    #[must_use]
-    pub fn paths(&self) -> Vec<&Path> {
-        match self {
-            Self::Unchanged | Self::Named(_) => Vec::new(),
-            Self::File(path) => vec![path],
-            Self::Several(choices) => choices.iter().flat_map(Self::paths).collect(),
-        }
-    }
-}
 
 /// Where the weights come from.
 pub(super) enum Weights<'a> {
