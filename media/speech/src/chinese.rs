@@ -4,8 +4,6 @@ use std::sync::LazyLock;
 
 use hanconv::RawDictionary;
 
-use crate::language;
-
 /// How Chinese is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Script {
@@ -55,7 +53,7 @@ impl Script {
     /// That of a BCP 47 tag; `zh` alone is Simplified. `None`: it is another language.
     pub(crate) fn of(tag: &str) -> Option<Self> {
         let script = named(tag).map_or(Self::Simplified, |(_, script)| script);
-        (language::primary(tag) == "zh").then_some(script)
+        (tag == "zh" || tag.starts_with("zh-")).then_some(script)
     }
 
     /// A text of either script, or of both, in this one. What is in this one already stays as it

@@ -12,11 +12,11 @@ const REFUSAL_CHARACTERS_MAX: usize = 200;
 
 /// A server that does an engine's work, as faults name it.
 #[derive(Clone, Copy, Debug)]
-pub struct Peer {
+pub(crate) struct Peer {
     /// Such as `transcription`.
-    pub kind: &'static str,
+    pub(crate) kind: &'static str,
     /// Where it is configured.
-    pub section: &'static str,
+    pub(crate) section: &'static str,
 }
 
 impl Peer {
@@ -24,14 +24,14 @@ impl Peer {
     ///
     /// # Errors
     /// It breaks off, or has more than `max` bytes.
-    pub async fn body(self, answer: Response, max: usize) -> Result<Vec<u8>, Fault> {
+    pub(crate) async fn body(self, answer: Response, max: usize) -> Result<Vec<u8>, Fault> {
         let body = read_body(answer, max).await.map_err(|error| self.unreachable(error))?;
         body.ok_or_else(|| self.fault(FaultKind::TooLarge, "sends too long an answer"))
     }
 
     /// The fault of an answer without success. A server may repeat the `key` in it.
     #[must_use]
-    pub fn refusal(self, status: StatusCode, body: &[u8], key: &str) -> Fault {
+    pub(crate) fn refusal(self, status: StatusCode, body: &[u8], key: &str) -> Fault {
         if matches!(status, StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) {
             let what = format!("refuses {}.server_key", self.section);
             return self.fault(FaultKind::NotInstalled, what);
@@ -45,12 +45,12 @@ impl Peer {
 
     /// The fault of a request without an answer.
     #[must_use]
-    pub fn unreachable(self, error: reqwest::Error) -> Fault {
+    pub(crate) fn unreachable(self, error: reqwest::Error) -> Fault {
         self.fault(FaultKind::Unreachable, format_args!("cannot be reached: {}", root_cause(error)))
     }
 
     /// A fault that says `what` the server does.
-    pub fn fault(self, kind: FaultKind, what: impl fmt::Display) -> Fault {
+    pub(crate) fn fault(self, kind: FaultKind, what: impl fmt::Display) -> Fault {
         Fault::new(kind, format_args!("the {} server {what}", self.kind))
     }
 }
@@ -62,7 +62,7 @@ pub(crate) fn is_busy(status: StatusCode) -> bool {
 
 /// The base of the common API, from a server's origin, that base, or the whole URL of `path`.
 #[must_use]
-pub fn base(url: &str, path: &str) -> String {
+pub(crate) fn base(url: &str, path: &str) -> String {
     let base = url.trim_end_matches('/').trim_end_matches(path);
     format!("{base}{}", if base.matches('/').count() == 2 { "/v1" } else { "" })
 }
@@ -71,7 +71,7 @@ pub fn base(url: &str, path: &str) -> String {
 ///
 /// # Errors
 /// TLS cannot be set up.
-pub fn client(silence_max: Duration) -> reqwest::Result<Client> {
+pub(crate) fn client(silence_max: Duration) -> reqwest::Result<Client> {
     let builder = platform_outbound::client_builder().redirect(Policy::default());
     builder.connect_timeout(CONNECT_WITHIN).read_timeout(silence_max).build()
 }

@@ -6,11 +6,10 @@ use media_model::{Fault, FaultKind, cue, step::Transcribe};
 use media_sandbox::Workspace;
 
 use crate::{
-    audio,
     chinese::Script,
     cues::Cues,
     engine::Request,
-    language, parameters,
+    language, parameters, pcm,
     pieces::Piece,
     recognition::{Engine, Recognition},
     silence::Batch,
@@ -67,7 +66,7 @@ impl<'a> Listener<'a> {
     pub async fn hear(&self, piece: &Piece) -> Result<Vec<Phrase>, Fault> {
         let Self { language, translate, ref prompt, .. } = *self;
         let whole = 0..piece.duration_ms();
-        let mut wav = audio::wav_header(whole.end * audio::BYTES_PER_MS);
+        let mut wav = pcm::wav_header(whole.end * pcm::BYTES_PER_MS);
         wav.extend_from_slice(&piece.samples);
 
         let batch = Batch(Vec::from([whole]));

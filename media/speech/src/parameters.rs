@@ -112,7 +112,7 @@ pub fn check_summary(summarize: &Summarize) -> Result<(), FieldError> {
 ///
 /// # Errors
 /// A language is unknown, or the instruction is too long.
-pub fn check_reading(
+pub(crate) fn check_reading(
     language: Option<&str>,
     target_language: Option<&str>,
     instruction: &str,

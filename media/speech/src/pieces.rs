@@ -3,7 +3,7 @@
 use std::{collections::VecDeque, time::Duration};
 
 use crate::{
-    audio::BYTES_PER_MS,
+    pcm::BYTES_PER_MS,
     silence::{self, FRAME_MS, MARGIN_MS, SOUND_MS_MIN},
 };
 

@@ -10,7 +10,7 @@ use media_model::{
     unit::Seconds,
 };
 use media_sandbox::{Sandbox, Workspace};
-use media_steps::{ExportNames, StepOutcome, StepWork};
+use media_steps::{StepOutcome, StepWork};
 
 use crate::{
     Config, LanguageConfig, chinese,
@@ -26,6 +26,7 @@ use crate::{
     summary,
     transcript::Transcript,
     translation::{self, Order, is_same_language},
+    work::{TextWork, Words},
 };
 
 /// The progress after recognition, if the language engine has work too.
@@ -38,49 +39,6 @@ const MUCH_MUSIC_S: f64 = 30.0;
 pub struct Speech {
     recognition: Arc<Recognition>,
     language: Arc<LanguageConfig>,
-}
-
-/// What the steps work with.
-#[derive(Clone, Copy, Debug)]
-pub struct TextWork<'a> {
-    /// Where the results are.
-    pub workspace: &'a Workspace,
-    /// What is read.
-    pub words: Words<'a>,
-    /// `None`: the results are for the library.
-    pub export: Option<&'a ExportNames>,
-}
-
-/// Where the words of a video are.
-#[derive(Clone, Copy, Debug)]
-pub enum Words<'a> {
-    /// In the first audio stream of this source, or in its picture if the step says so.
-    Spoken(&'a StepWork<'a>),
-    /// In subtitles that exist.
-    Written {
-        /// The file.
-        webvtt: &'a str,
-        /// As a BCP 47 tag; empty: unknown.
-        language: &'a str,
-        /// Of the video; 0: unknown.
-        duration: Seconds,
-    },
-}
-
-impl<'a> TextWork<'a> {
-    /// Work on the speech of a step's source.
-    #[must_use]
-    pub const fn spoken(work: &'a StepWork<'a>) -> Self {
-        Self { workspace: work.workspace, words: Words::Spoken(work), export: work.export }
-    }
-
-    /// The progress once the words are there. Those that are written take no time.
-    const fn progress_after(self, recognised: f64) -> f64 {
-        match self.words {
-            Words::Spoken(_) => recognised,
-            Words::Written { .. } => 0.0,
-        }
-    }
 }
 
 impl Speech {
@@ -121,7 +79,7 @@ impl Speech {
 
     /// Whether [`Self::require_language`] succeeds.
     #[must_use]
-    pub fn has_language_engine(&self, sandbox: &Sandbox) -> bool {
+    pub(crate) fn has_language_engine(&self, sandbox: &Sandbox) -> bool {
         self.require_language(sandbox).is_ok()
     }
 
@@ -267,7 +225,7 @@ impl Speech {
     ///
     /// # Errors
     /// The node's language engine fails, or the work is cancelled.
-    pub async fn topics(
+    pub(crate) async fn topics(
         &self,
         reading: Reading<'_>,
         lengths: Lengths,
@@ -286,7 +244,7 @@ impl Speech {
     ///
     /// # Errors
     /// As [`Self::topics`].
-    pub async fn describe(
+    pub(crate) async fn describe(
         &self,
         reading: Reading<'_>,
         passages: &[Range<u32>],
@@ -304,7 +262,7 @@ impl Speech {
     ///
     /// # Errors
     /// As [`Self::topics`].
-    pub async fn rate(
+    pub(crate) async fn rate(
         &self,
         reading: Reading<'_>,
         passages: &[Range<u32>],

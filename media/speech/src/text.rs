@@ -27,7 +27,7 @@ pub struct Cue {
 impl Cue {
     /// Whether it only names a sound, as `[Music]` does.
     #[must_use]
-    pub fn is_remark(&self) -> bool {
+    pub(crate) fn is_remark(&self) -> bool {
         crate::remarks::is_remark(&self.text)
     }
 }

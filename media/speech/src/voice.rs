@@ -9,8 +9,8 @@
 use std::{collections::VecDeque, ops::Range};
 
 use crate::{
-    audio::BYTES_PER_MS,
     cues::Segment,
+    pcm::BYTES_PER_MS,
     silence::{Batch, FRAME_MS},
     spectrum::Spectrum,
 };

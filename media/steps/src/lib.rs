@@ -1,4 +1,5 @@
-//! Steps that FFmpeg does: probing, transcoding, images and edits.
+//! The steps of a task that FFmpeg does: probing, transcoding, images, edits, inspection and
+//! review.
 //!
 //! A step plans its commands without I/O, runs them in a [`media_sandbox::Workspace`], and names
 //! the results. It knows nothing of tasks or storage. No text of a user becomes part of a command:
@@ -6,7 +7,8 @@
 //!
 //! Codemap: `input` what a file holds and how it is opened; `check` parameters; `plan` commands;
 //! `export` names and playlists; `step` the I/O of each kind; `presets`; `work` what a step gets
-//! and gives.
+//! and gives; `number` rounding. Two steps judge a video and change nothing: [`inspect`] its
+//! quality, also that of a live stream, and [`review`] its content, by the operator's classifier.
 
 mod check;
 mod export;

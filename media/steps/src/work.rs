@@ -138,7 +138,7 @@ impl StepWork<'_> {
     ///
     /// # Errors
     /// The file cannot be read.
-    pub async fn read_start(&self, file: &str, bytes_max: u64) -> Result<Vec<u8>, Fault> {
+    pub(crate) async fn read_start(&self, file: &str, bytes_max: u64) -> Result<Vec<u8>, Fault> {
         let mut bytes = Vec::new();
         match fs::File::open(self.workspace.path(file)).await {
             Ok(file) => drop(file.take(bytes_max).read_to_end(&mut bytes).await?),

@@ -48,46 +48,46 @@ const DIVIDED: f64 = 0.5;
 
 /// A transcript, and what a step wishes of the texts about it.
 #[derive(Clone, Debug)]
-pub struct Reading<'a> {
+pub(crate) struct Reading<'a> {
     /// Where the language engine runs.
-    pub workspace: &'a Workspace,
+    pub(crate) workspace: &'a Workspace,
     /// What is read.
-    pub transcript: &'a Transcript,
+    pub(crate) transcript: &'a Transcript,
     /// A user's wishes, which only a language engine can follow.
-    pub instruction: &'a str,
+    pub(crate) instruction: &'a str,
     /// What a language engine writes in; `None`: the transcript's language.
-    pub target_language: Option<&'a str>,
+    pub(crate) target_language: Option<&'a str>,
     /// The part of the step's progress that the work covers.
-    pub share: Range<f64>,
+    pub(crate) share: Range<f64>,
 }
 
 /// How long topics may be.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct Lengths {
+pub(crate) struct Lengths {
     /// `None`: 15 s. It gives way where the video is shorter, or `max` demands it.
-    pub min: Option<Seconds>,
+    pub(crate) min: Option<Seconds>,
     /// `None`: any.
-    pub max: Option<Seconds>,
+    pub(crate) max: Option<Seconds>,
 }
 
 /// What a passage is about. Its texts are plain, and not to be trusted.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Description {
+pub(crate) struct Description {
     /// Up to 100 characters.
-    pub title: String,
+    pub(crate) title: String,
     /// Up to 500 characters.
-    pub summary: String,
+    pub(crate) summary: String,
     /// Up to 5, of up to 40 characters.
-    pub keywords: Vec<String>,
+    pub(crate) keywords: Vec<String>,
 }
 
 /// A part of a video that has one subject.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Topic {
+pub(crate) struct Topic {
     /// In milliseconds.
-    pub time: Range<u32>,
+    pub(crate) time: Range<u32>,
     /// Empty where nothing is said.
-    pub description: Description,
+    pub(crate) description: Description,
 }
 
 /// Reads one transcript. Each `report` gets the share that is done.

@@ -11,7 +11,8 @@ use media_model::{
 use platform_runtime::spawn;
 
 use crate::{
-    Cue, Reading, Transcript,
+    Cue, Transcript,
+    passages::Reading,
     scenes::{
         MadePassage, MadeScenes, SceneWork,
         files::FileMaker,

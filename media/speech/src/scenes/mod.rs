@@ -1,8 +1,8 @@
 //! The parts and the highlights of a video: the steps `split` and `highlights`.
 //!
 //! `ffmpeg` decodes the picture at a small size, and the audio, into pipes. Of them, only a few
-//! numbers a second are kept. Words come from `media_speech`, and files are made by the steps of
-//! `media_steps`. Times are milliseconds from the start of the input.
+//! numbers a second are kept. Words come from [`Speech`](crate::Speech), and files are made by the
+//! steps of `media_steps`. Times are milliseconds from the start of the input.
 //!
 //! Codemap: `split`, `highlights` the steps; `parameters` their checks and presets; `work` what
 //! they get and give; `scan` the decoding; `thumbnail`, `picture`, `sound` what is measured;

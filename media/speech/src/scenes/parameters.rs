@@ -29,7 +29,11 @@ pub fn check_split(split: &Split) -> Result<(), FieldError> {
         return Err(FieldError::new("partDurationMax", cause));
     }
 
-    crate::check_reading(language.as_deref(), target_language.as_deref(), &split.instruction)
+    crate::parameters::check_reading(
+        language.as_deref(),
+        target_language.as_deref(),
+        &split.instruction,
+    )
 }
 
 /// Checks the parameters of the step `highlights`.
@@ -58,7 +62,7 @@ pub fn check_highlights(highlights: &Highlights) -> Result<(), FieldError> {
     }
 
     check_keywords(keywords)?;
-    crate::check_reading(highlights.language.as_deref(), None, &highlights.instruction)
+    crate::parameters::check_reading(highlights.language.as_deref(), None, &highlights.instruction)
 }
 
 /// The templates that every node has.

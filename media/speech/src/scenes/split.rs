@@ -8,7 +8,8 @@ use media_model::{
 };
 
 use crate::{
-    Cue, Description, Lengths, Reading, Topic, Transcript,
+    Cue, Transcript,
+    passages::{Description, Lengths, Reading, Topic},
     scenes::{
         MadeScenes, SceneWork,
         files::{self, FileMaker},

@@ -5,7 +5,8 @@ use std::ops::Range;
 use media_model::{Fault, FaultKind, passage::Passage};
 
 use crate::{
-    Cue, Description, Hints, TextWork, Transcript, Words,
+    Cue, Hints, TextWork, Transcript, Words,
+    passages::Description,
     scenes::{
         MadePassage, SceneWork,
         number::{length, seconds},

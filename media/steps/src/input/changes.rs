@@ -4,7 +4,7 @@
 use media_model::{Fault, FaultKind, unit::Seconds};
 use media_sandbox::{Program, Workspace};
 
-use super::{Source, Timeline, measure::read_lines};
+use super::{Source, Timeline, lines::read_lines};
 use crate::number::kbps;
 
 /// The containers in which AAC can bring a new configuration.

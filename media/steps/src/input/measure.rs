@@ -2,14 +2,14 @@
 
 use media_model::{Fault, FaultKind};
 use media_sandbox::{Program, Workspace};
-use tokio::io::{AsyncBufReadExt as _, BufReader};
 
 use super::{
     Layout, Packaging, Source, Timeline, changes,
     extents::{Extents, SLACK_S},
+    headers::{Headers, WINDOW_BYTES_MAX, ask},
+    lines::read_lines,
     packaging::PackagedTracks,
     packets::{self, PacketScan, TrackScan},
-    probe::{Headers, WINDOW_BYTES_MAX, ask},
     report::{FRAME_RATE_MAX, Symptoms},
     source::is_far_shorter,
 };
@@ -93,26 +93,6 @@ async fn scan(workspace: &Workspace, source: &Source) -> Result<(PacketScan, boo
         Err(fault) if fault.kind == FaultKind::Truncated => Ok((scan, true)),
         Err(fault) => Err(fault),
     }
-}
-
-/// Runs a program whose output is too long to be kept, and hands on its lines and those of its log.
-pub(super) async fn read_lines(
-    workspace: &Workspace,
-    program: &Program,
-    mut on_output: impl FnMut(&str) + Send,
-    on_log: impl FnMut(&str) + Send,
-) -> Result<(), Fault> {
-    let mut child = workspace.spawn(program)?;
-    let stdout = child.take_stdout();
-    let reading = async {
-        let Some(stdout) = stdout else { return Ok(()) };
-        let mut lines = BufReader::new(stdout).split(b'\n');
-        while let Some(line) = lines.next_segment().await? {
-            on_output(&String::from_utf8_lossy(&line));
-        }
-        Ok::<(), Fault>(())
-    };
-    tokio::try_join!(reading, child.wait(on_log)).map(drop)
 }
 
 /// Whether a stream may begin behind the part of the file that the probe has analysed.

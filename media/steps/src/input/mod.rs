@@ -3,7 +3,9 @@
 mod boxes;
 mod changes;
 mod extents;
+mod headers;
 mod json;
+mod lines;
 mod measure;
 mod orientation;
 mod packaging;
@@ -19,12 +21,12 @@ mod traits;
 pub(crate) use self::{
     boxes::Layout,
     extents::SLACK_S,
-    packaging::{Packaging, index},
+    packaging::index,
     picture::ParameterSets,
     probe::examine,
     report::name_missing_feature,
     source::{BOUNDS, DUB_STREAM, DURATION_S_MAX, FILL_GAPS, is_far_shorter},
     titles::Titles,
-    traits::{Timeline, Traits},
+    traits::{Packaging, Timeline, Traits},
 };
 pub use self::{probe::probe, source::Source};

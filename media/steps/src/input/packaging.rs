@@ -8,19 +8,8 @@ use platform_runtime::spawn;
 
 use super::{
     extents::{Extents, SLACK_S},
-    traits::FrameDurations,
+    traits::{FrameDurations, Packaging},
 };
-
-/// Whether HLS and DASH can be made of a file.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Packaging {
-    /// Also of other containers, of which the packager is not asked.
-    #[default]
-    Exact,
-    /// Its tracks would begin or end at other times than FFmpeg gives them.
-    Mistimed,
-    Refused(PackageError),
-}
 
 /// The video and the first audio of a file, as the packager presents them.
 #[derive(Debug)]

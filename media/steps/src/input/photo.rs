@@ -18,7 +18,7 @@ use platform_formats::{CodePoints, Damage, HeifCodec, HeifImage, Orientation, Re
 use platform_runtime::spawn;
 
 use super::{
-    Source, orientation, picture::ColourTags, probe::ask, report::Symptoms, source::PIXELS_MAX,
+    Source, headers::ask, orientation, picture::ColourTags, report::Symptoms, source::PIXELS_MAX,
 };
 
 /// Of a file, which the node holds in memory, and of all its tiles, which may share their bytes.

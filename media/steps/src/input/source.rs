@@ -100,7 +100,7 @@ impl Source {
 
     /// The option of `ffmpeg`, if one is needed, that keeps it from closing the pause of a track.
     #[must_use]
-    pub const fn pause_option(&self) -> &'static str {
+    pub(crate) const fn pause_option(&self) -> &'static str {
         if self.traits.has_long_pause { "-dts_delta_threshold 172800" } else { "" }
     }
 
@@ -112,7 +112,7 @@ impl Source {
 
     /// The seconds that it would last if it had not been cut off.
     #[must_use]
-    pub const fn intended_duration(&self) -> f64 {
+    pub(crate) const fn intended_duration(&self) -> f64 {
         self.info.duration.0.max(self.traits.duration_before_cut)
     }
 

@@ -1,10 +1,10 @@
 //! What a probe finds beside [`MediaInfo`], and only plans need. Pure.
 
 use media_model::info::MediaInfo;
+use media_package::PackageError;
 use serde_json::Value;
 
 use super::{
-    Packaging,
     json::{list, number, text},
     picture::PictureTraits,
 };
@@ -54,6 +54,17 @@ pub(crate) struct Traits {
     pub(crate) has_custom_channels: bool,
     pub(crate) picture: PictureTraits,
     pub(crate) timeline: Timeline,
+}
+
+/// Whether HLS and DASH can be made of a file.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Packaging {
+    /// Also of other containers, of which the packager is not asked.
+    #[default]
+    Exact,
+    /// Its tracks would begin or end at other times than FFmpeg gives them.
+    Mistimed,
+    Refused(PackageError),
 }
 
 /// How long frames of the video last, in seconds; 0: unknown. Rates in headers hide that a screen

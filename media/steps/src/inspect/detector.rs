@@ -4,7 +4,6 @@ use std::ops::Range;
 
 use media_model::{
     FieldError,
-    info::{AudioStream, VideoStream},
     inspection::{Finding, Inspect, Severity},
 };
 
@@ -19,6 +18,7 @@ use crate::inspect::{
     packets::PacketRules,
     picture::PictureRules,
     settings::Settings,
+    tracks::Tracks,
 };
 
 /// The faults that the worker's log marks.
@@ -32,17 +32,6 @@ const LOGGED: [Kind; 8] = [
     Kind::AudioSampleRateChanged,
     Kind::AudioChannelsChanged,
 ];
-
-/// What is inspected of an input.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Tracks {
-    /// FFmpeg's name of its demuxer.
-    pub container: String,
-    /// Its video, of which index, codec, size and duration matter.
-    pub video: Option<VideoStream>,
-    /// Its audio, of which index, codec and sample rate matter.
-    pub audio: Option<AudioStream>,
-}
 
 /// Finds the faults of a file, or of one connection to a live stream. It has no I/O and no clock,
 /// and its memory is bounded as long as [`Self::poll`] is drained after each input.

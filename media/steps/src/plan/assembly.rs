@@ -10,14 +10,14 @@ use media_model::{
 
 use super::{
     audio::AudioPlan,
-    colour::{has_alpha, to_video},
+    colour::has_alpha,
     command::{Chain, FfmpegCommand},
     container::{Format, plays_audio, plays_video},
     frame::Size,
-    part::{Opened, Part},
+    part::{Opened, Part, limit},
     picture::{Picture, natural_framing},
     unfit,
-    video::{KEY_FRAME_INTERVAL_S, VideoPlan, tag},
+    video::{KEY_FRAME_INTERVAL_S, VideoPlan, tag, to_video},
 };
 use crate::{
     input::{BOUNDS, DURATION_S_MAX, FILL_GAPS, ParameterSets, Source, Timeline},
@@ -460,16 +460,6 @@ pub(crate) fn segmented(
     let usual = segment / f64::from(whole(segment / KEY_FRAME_INTERVAL_S).max(1));
     let key_frame_interval = encoding.key_frame_interval.map_or(usual, |given| given.0);
     VideoPlan { is_constant: true, key_frame_interval, ..plan }
-}
-
-/// The most seconds to write for a part. Damaged times can make a short input last for days.
-pub(crate) fn limit(part: &Part<'_>) -> f64 {
-    match (part.is_cut, part.source.has_index()) {
-        (true, _) => part.seconds,
-        (false, true) => part.seconds.mul_add(2.0, 10.0),
-        // Its times may jump, which makes its duration meaningless.
-        (false, false) => DURATION_S_MAX,
-    }
 }
 
 /// Drops all packets from the first that is displayed after the end. `-t` goes by decoding times,

@@ -7,11 +7,11 @@ use media_model::{
 };
 
 use super::{
-    assembly::{NO_METADATA, limit},
+    assembly::NO_METADATA,
     audio::AudioPlan,
     command::FfmpegCommand,
     container::Format,
-    part::Part,
+    part::{Part, limit},
     sound::AudioCorrection,
 };
 use crate::input::Source;

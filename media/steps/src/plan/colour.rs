@@ -7,7 +7,6 @@ use media_model::info::VideoStream;
 use super::{
     command::{Chain, FfmpegCommand},
     frame::Size,
-    video::VideoPlan,
 };
 use crate::input::Source;
 
@@ -90,19 +89,6 @@ pub(crate) fn has_alpha(source: &Source, stream: &VideoStream) -> bool {
         || (stream.pixel_format == "pal8" && stream.codec.ends_with("png"))
 }
 
-/// Brings frames of `stream` into the colours of a plan. It is costly, so it follows the choice of
-/// frames.
-pub(crate) fn to_video(
-    command: &mut FfmpegCommand,
-    video: Chain,
-    source: &Source,
-    stream: &VideoStream,
-    plan: &VideoPlan,
-) -> Chain {
-    let video = to_sdr(command, video, source, stream, plan.framing.size, plan.has_alpha);
-    video.then(plan.colour.conversion(plan.pixel_format()))
-}
-
 /// Brings frames of `stream` to sRGB, for an image of this size that may hold transparency.
 pub(crate) fn to_image(
     command: &mut FfmpegCommand,
@@ -126,7 +112,7 @@ pub(crate) fn missing_tag(source: &Source, stream: &VideoStream) -> Option<Strin
 }
 
 /// Frames in SDR and the gamut of BT.709, with a tag for their matrix.
-fn to_sdr(
+pub(super) fn to_sdr(
     command: &mut FfmpegCommand,
     mut video: Chain,
     source: &Source,

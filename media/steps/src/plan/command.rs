@@ -188,3 +188,14 @@ impl FfmpegCommand {
         Program { memory_bytes_max: memory.min(MEMORY_BYTES_MAX), duration, share, ..program }
     }
 }
+
+/// The option that limits a filter to a time.
+pub(super) fn enable(start: Option<Seconds>, end: Option<Seconds>) -> String {
+    // Frame times are not exact in binary.
+    let (start, end) = (start.unwrap_or_default().0 - 1e-4, end.map(|end| end.0 - 1e-4));
+    match end {
+        Some(end) => format!(":enable='gte(t,{start:.4})*lt(t,{end:.4})'"),
+        None if start > 0.0 => format!(":enable='gte(t,{start:.4})'"),
+        None => String::new(),
+    }
+}

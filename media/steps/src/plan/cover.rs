@@ -8,7 +8,8 @@ use media_model::{
 use super::{
     colour::{has_alpha, to_image},
     command::FfmpegCommand,
-    frame::{Framing, Size},
+    frame::Size,
+    framing::Framing,
     part::Part,
     stills::{Image, frame_at},
 };

@@ -6,9 +6,8 @@ use media_model::{Fault, FaultKind};
 use media_sandbox::Program;
 
 use super::{
-    assembly::limit,
     command::FfmpegCommand,
-    part::{Opened, Part},
+    part::{Opened, Part, limit},
 };
 use crate::input::Source;
 

@@ -8,17 +8,17 @@ use media_model::{
 };
 
 use super::{
-    assembly::{NO_METADATA, constant, limit, segmented},
+    assembly::{NO_METADATA, constant, segmented},
     audio::AudioPlan,
     audio_tracks::{FurtherAudio, further_audio_file, label_in_dash},
-    colour::to_video,
     command::FfmpegCommand,
     container::{Format, video_name},
-    frame::{Framing, Size},
-    part::Part,
+    frame::Size,
+    framing::Framing,
+    part::{Part, limit},
     picture::{Picture, natural_framing},
     sound::AudioCorrection,
-    video::VideoPlan,
+    video::{VideoPlan, to_video},
 };
 use crate::{
     input::{BOUNDS, Source},

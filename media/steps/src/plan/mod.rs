@@ -1,11 +1,12 @@
 //! The commands of steps, from their parameters and what a probe found. Pure.
 //!
-//! Codemap: `command` arguments and the filter graph; `part` a stretch of an input; `frame` sizes;
-//! `colour` matrices, HDR and transparency;
+//! Codemap: `command` arguments and the filter graph; `part` a stretch of an input; `frame` sizes,
+//! and `framing` how one fits into another; `colour` matrices, HDR and transparency;
 //! `picture` what is drawn on frames; `ass` styled text; `container`, `video` and `audio` how they
 //! are written; `assembly` parts that become one file; `ladder` renditions; `stills`, `sprites` and
 //! `cover` images; `faces` what follows or hides them; `erase` found logos and subtitles; `enhance`
-//! and `sound` corrections; `audio_tracks` further languages; `decoding` for other crates.
+//! and `sound` corrections, for which audio is read by `measure`; `audio_tracks` further languages;
+//! `decoding` for other crates.
 
 pub(crate) mod ass;
 pub(crate) mod assembly;
@@ -20,7 +21,9 @@ pub(crate) mod enhance;
 pub(crate) mod erase;
 pub(crate) mod faces;
 pub(crate) mod frame;
+pub(crate) mod framing;
 pub(crate) mod ladder;
+pub(crate) mod measure;
 pub(crate) mod part;
 pub(crate) mod picture;
 pub(crate) mod sound;

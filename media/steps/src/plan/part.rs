@@ -8,7 +8,7 @@ use super::{
     sound::AudioCorrection,
     unfit,
 };
-use crate::input::{DUB_STREAM, SLACK_S, Source, Timeline};
+use crate::input::{DUB_STREAM, DURATION_S_MAX, SLACK_S, Source, Timeline};
 
 /// How long a still image is shown unless an end is given, in seconds.
 const STILL_S: f64 = 5.0;
@@ -194,5 +194,15 @@ impl Opened<'_> {
     /// The input that has a stream of the source, and its index there. A dub has only one.
     fn locate(self, stream: u32) -> (usize, u32) {
         self.dub.filter(|_| stream == DUB_STREAM).map_or((self.input, stream), |dub| (dub, 0))
+    }
+}
+
+/// The most seconds to write for a part. Damaged times can make a short input last for days.
+pub(crate) fn limit(part: &Part<'_>) -> f64 {
+    match (part.is_cut, part.source.has_index()) {
+        (true, _) => part.seconds,
+        (false, true) => part.seconds.mul_add(2.0, 10.0),
+        // Its times may jump, which makes its duration meaningless.
+        (false, false) => DURATION_S_MAX,
     }
 }

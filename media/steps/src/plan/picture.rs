@@ -4,23 +4,19 @@ use media_model::{
     Fault,
     info::VideoStream,
     step::{Corner, Enhancement, EraseMethod, ErasedBox, Fit, PictureFilters, Upright, Watermark},
-    unit::Seconds,
 };
 
 use super::{
     colour::{ColourSpace, missing_tag},
-    command::{Chain, FfmpegCommand},
+    command::{Chain, FfmpegCommand, enable},
     enhance::{UPSCALE_SHARPENING, UPSCALING, denoiser, upscaled},
     erase::Erasure,
     faces::{mask::Mask, pan::Pan},
-    frame::{BLUR, Framing, Size},
+    frame::{AVERAGING, Size},
+    framing::{BLUR, Framing},
     unfit,
 };
 use crate::{input::Source, number::whole};
-
-/// The flags of `scale` that reduce frames to a few patches. Without exact rounding, the errors of
-/// hundreds of rows add up, and tint the patches green.
-pub(crate) const AVERAGING: &str = "area+accurate_rnd";
 
 /// Something that is drawn on the frames, from a file of the workspace.
 #[derive(Debug)]
@@ -267,15 +263,4 @@ pub(crate) fn mark_sides(mark: &Watermark, frame: Size) -> (Option<u32>, Option<
         mark.width.map(|it| it.of(frame.0)).filter(given),
         mark.height.map(|it| it.of(frame.1)).filter(given),
     )
-}
-
-/// The option that limits a filter to a time.
-pub(super) fn enable(start: Option<Seconds>, end: Option<Seconds>) -> String {
-    // Frame times are not exact in binary.
-    let (start, end) = (start.unwrap_or_default().0 - 1e-4, end.map(|end| end.0 - 1e-4));
-    match end {
-        Some(end) => format!(":enable='gte(t,{start:.4})*lt(t,{end:.4})'"),
-        None if start > 0.0 => format!(":enable='gte(t,{start:.4})'"),
-        None => String::new(),
-    }
 }

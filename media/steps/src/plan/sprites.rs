@@ -5,12 +5,8 @@ use std::fmt::Write as _;
 use media_model::{Fault, FaultKind, cue::clock, info::VideoStream, step::Sprites, unit::Seconds};
 
 use super::{
-    colour::to_image,
-    command::FfmpegCommand,
-    frame::{Framing, Size},
-    part::Part,
-    stills::Image,
-    unfit,
+    colour::to_image, command::FfmpegCommand, frame::Size, framing::Framing, part::Part,
+    stills::Image, unfit,
 };
 use crate::{input::Source, number::whole};
 

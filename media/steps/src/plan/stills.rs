@@ -10,7 +10,8 @@ use media_model::{
 use super::{
     colour::{EXACT_SCALING, to_image},
     command::{Chain, FfmpegCommand},
-    frame::{Framing, Size},
+    frame::Size,
+    framing::Framing,
     part::Part,
     picture::Picture,
     unfit,

@@ -8,9 +8,10 @@ use media_model::{
 };
 
 use super::{
-    colour::ColourSpace,
+    colour::{ColourSpace, to_sdr},
     command::{Chain, FfmpegCommand},
-    frame::{Framing, Size},
+    frame::Size,
+    framing::Framing,
 };
 use crate::{input::Source, number::whole};
 
@@ -199,4 +200,17 @@ pub(crate) const fn tag(codec: VideoCodec, container: Container) -> &'static str
         (VideoCodec::H264, Container::Mp4 | Container::Mov) => "-tag:v avc1",
         _ => "",
     }
+}
+
+/// Brings frames of `stream` into the colours of a plan. It is costly, so it follows the choice of
+/// frames.
+pub(crate) fn to_video(
+    command: &mut FfmpegCommand,
+    video: Chain,
+    source: &Source,
+    stream: &VideoStream,
+    plan: &VideoPlan,
+) -> Chain {
+    let video = to_sdr(command, video, source, stream, plan.framing.size, plan.has_alpha);
+    video.then(plan.colour.conversion(plan.pixel_format()))
 }

@@ -26,11 +26,11 @@ use crate::{
     },
     input::examine,
     plan::{
-        assembly::{SEGMENT_S, limit},
+        assembly::SEGMENT_S,
         audio_tracks::{all_streams, further_audio_file},
         container::Format,
         ladder::{Ladder, rendition_file, video_info},
-        part::Part,
+        part::{Part, limit},
         picture::Picture,
         unfit,
     },

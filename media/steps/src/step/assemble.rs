@@ -7,10 +7,10 @@ use media_model::{Fault, FaultKind};
 use crate::{
     input::{DURATION_S_MAX, SLACK_S, Source, examine, is_far_shorter, name_missing_feature},
     plan::{
-        assembly::{Target, Track, concat_list, limit},
+        assembly::{Target, Track, concat_list},
         command::FfmpegCommand,
         container::Format,
-        part::Part,
+        part::{Part, limit},
         picture::Picture,
     },
     work::StepWork,

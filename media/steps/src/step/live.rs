@@ -10,7 +10,8 @@ use super::layers;
 use crate::{
     plan::{
         command::{Chain, FfmpegCommand},
-        frame::{Framing, Size},
+        frame::Size,
+        framing::Framing,
         picture::Picture,
     },
     work::StepWork,

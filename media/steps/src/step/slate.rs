@@ -13,7 +13,8 @@ use crate::{
     plan::{
         colour::{ColourSpace, to_image},
         command::{Chain, FfmpegCommand},
-        frame::{Framing, Size},
+        frame::Size,
+        framing::Framing,
     },
 };
 

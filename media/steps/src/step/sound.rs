@@ -12,11 +12,12 @@ use platform_runtime::spawn;
 use crate::{
     plan::{
         audio::AudioPlan,
+        measure,
         part::Part,
         sound::{
             AudioCorrection,
             loudness::{self, Gain, Level, Meter},
-            noise::{self, Denoiser, EXCERPTS_BYTES_MAX},
+            noise::{Denoiser, EXCERPTS_BYTES_MAX},
         },
     },
     work::StepWork,
@@ -71,7 +72,7 @@ async fn denoiser(
     strength: Strength,
     work: &StepWork<'_>,
 ) -> Result<Option<Denoiser>, Fault> {
-    let command = noise::command(part, plan, EXCERPTS_FILE);
+    let command = measure::excerpts(part, plan, EXCERPTS_FILE);
     work.workspace.run(&command.program(part.seconds, 0.0..0.0)).await?;
 
     let excerpts = work.read_start(EXCERPTS_FILE, EXCERPTS_BYTES_MAX).await?;
@@ -113,7 +114,7 @@ async fn measure(
     plan: &AudioPlan,
     work: &StepWork<'_>,
 ) -> Result<Option<Level>, Fault> {
-    let program = loudness::command(part, plan).program(part.seconds, 0.0..0.0);
+    let program = measure::block_loudness(part, plan).program(part.seconds, 0.0..0.0);
     let mut meter = Meter::default();
     work.workspace.run_with_log(&program, |line| meter.read(line)).await?;
     Ok(meter.level())

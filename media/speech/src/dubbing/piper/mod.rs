@@ -24,7 +24,7 @@ use self::settings::Settings;
 pub(crate) use self::worker::clip_file;
 use crate::dubbing::sentences::Sentence;
 
-/// The workers that the launcher needs for this crate.
+/// The workers that the launcher needs for dubbing.
 pub const WORKERS: &[BuiltIn] = &[BuiltIn { name: worker::NAME, work: worker::work }];
 
 /// In the folder of models.

@@ -25,7 +25,7 @@ use serde::{Deserialize, Serialize};
 
 use self::{network::Network, tokenizer::Tokenizer};
 
-/// The workers that the launcher needs for this crate.
+/// The workers that the launcher needs for translation.
 pub const WORKERS: &[BuiltIn] = &[BuiltIn { name: NAME, work }];
 
 const NAME: &str = "stoa-translation";

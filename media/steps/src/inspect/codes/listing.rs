@@ -5,7 +5,7 @@ const TEXT_BYTES_MAX: usize = 300;
 
 /// A code in a frame.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Code {
+pub(crate) struct Code {
     /// Such as `QRCode` or `EAN-13`.
     pub(super) format: String,
     pub(super) text: String,
@@ -14,7 +14,7 @@ pub(super) struct Code {
 }
 
 /// The codes of one frame. No text can pass for a line, as its line breaks are escaped.
-pub(super) fn read(listing: &str) -> Vec<Code> {
+pub(crate) fn read(listing: &str) -> Vec<Code> {
     listing.split("\n\n").filter_map(code).collect()
 }
 

@@ -3,11 +3,9 @@
 //! The worker that decodes the video also writes grey frames to its standard output, and a second
 //! one, `ZXingReader` of zxing-cpp, reads each. ZBar's program does not tell where a code is.
 //!
-//! Codemap: [`CodeSearch`] which frames are read, and for what; `listing` what the reader prints;
-//! `reader` runs it.
+//! Codemap: [`CodeSearch`] which frames are read, and for what; `listing` what the reader prints.
 
-mod listing;
-mod reader;
+pub(super) mod listing;
 
 use std::ops::Range;
 
@@ -37,9 +35,9 @@ const FORMATS: [(Kind, &str); 2] = [
 #[derive(Clone, Debug)]
 pub struct CodeSearch {
     video: VideoStream,
-    formats: String,
+    pub(super) formats: String,
     /// Of the frames that are read.
-    size: [u32; 2],
+    pub(super) size: [u32; 2],
     /// The seconds between them.
     interval: f64,
     /// The time of the first.
@@ -81,7 +79,7 @@ impl CodeSearch {
     }
 
     /// Takes the codes of the frame with this number.
-    fn judge(&self, number: u32, codes: &[Code], episodes: &mut Episodes) {
+    pub(super) fn judge(&self, number: u32, codes: &[Code], episodes: &mut Episodes) {
         let start = f64::from(number).mul_add(self.interval, self.origin);
         let time: Range<f64> = start..start + self.interval;
         for code in codes {

@@ -12,10 +12,9 @@ use crate::{
     input::BOUNDS,
     number::whole,
     plan::{
-        command::{Chain, FfmpegCommand},
-        frame::Size,
+        command::{Chain, FfmpegCommand, enable},
+        frame::{AVERAGING, Size},
         part::Part,
-        picture::{AVERAGING, enable},
     },
 };
 

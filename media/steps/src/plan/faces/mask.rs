@@ -17,9 +17,8 @@ use crate::{
     input::BOUNDS,
     number::whole,
     plan::{
-        command::{Chain, FfmpegCommand},
-        frame::Size,
-        picture::{AVERAGING, enable},
+        command::{Chain, FfmpegCommand, enable},
+        frame::{AVERAGING, Size},
     },
 };
 

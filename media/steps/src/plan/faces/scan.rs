@@ -5,7 +5,11 @@ use media_sandbox::faces::Face;
 use media_vision::{faces::Frames, objects};
 
 use super::{Sightings, Sought};
-use crate::plan::{assembly::limit, command::FfmpegCommand, frame::Size, part::Part};
+use crate::plan::{
+    command::FfmpegCommand,
+    frame::Size,
+    part::{Part, limit},
+};
 
 /// Where the pass lists the cuts.
 pub(crate) const CUTS_FILE: &str = "cuts";

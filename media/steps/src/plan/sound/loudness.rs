@@ -7,11 +7,7 @@ use std::collections::BTreeMap;
 
 use media_model::step::Loudness;
 
-use super::measuring;
-use crate::{
-    number::whole,
-    plan::{audio::AudioPlan, command::FfmpegCommand, part::Part},
-};
+use crate::number::whole;
 
 /// Unless they are given, in LUFS and dBTP.
 const TARGET: f64 = -16.0;
@@ -27,18 +23,10 @@ const MAKE_UP_DB_MAX: f64 = 12.0;
 const HEADROOM_DB: f64 = 0.3;
 /// At this rate, the peaks of samples are nearly the true ones.
 const OVERSAMPLED_HZ: u32 = 192_000;
-const BLOCK_KEY: &str = "lavfi.r128.M";
-const PEAK_KEY: &str = "lavfi.r128.true_peak";
+pub(crate) const BLOCK_KEY: &str = "lavfi.r128.M";
+pub(crate) const PEAK_KEY: &str = "lavfi.r128.true_peak";
 
-/// Logs the loudness of each block of a part, and its true peak, for a [`Meter`]. FFmpeg's own
-/// total would start over where the audio changes its format.
-pub(crate) fn command(part: &Part<'_>, plan: &AudioPlan) -> FfmpegCommand {
-    let print = |key| format!("ametadata=print:key={key}:direct=1:file='pipe\\:2'");
-    let filters = format!("ebur128=peak=true:metadata=1,{},{}", print(BLOCK_KEY), print(PEAK_KEY));
-    measuring(part, plan, &filters, "-f null -")
-}
-
-/// Adds up the log of [`command`].
+/// Adds up the log of `measure::block_loudness`.
 #[derive(Debug, Default)]
 pub(crate) struct Meter {
     /// The number of blocks by their hundredths of LU above the absolute gate, up to 100 LU.

@@ -6,12 +6,7 @@ pub(crate) mod loudness;
 pub(crate) mod noise;
 
 use self::{loudness::Gain, noise::Denoiser};
-use super::{
-    assembly::limit,
-    audio::AudioPlan,
-    command::{Chain, FfmpegCommand},
-    part::Part,
-};
+use super::{audio::AudioPlan, command::Chain};
 
 /// What is done to audio that has the rate and the channels of its result.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -32,17 +27,4 @@ impl AudioCorrection {
     pub(crate) fn apply(&self, audio: Chain, plan: &AudioPlan) -> Chain {
         audio.then(self.filters(plan))
     }
-}
-
-/// A command that gives the first audio of a part, as it is corrected so far, to these filters and
-/// then to this output.
-fn measuring(part: &Part<'_>, plan: &AudioPlan, filters: &str, output: &str) -> FfmpegCommand {
-    let mut command = FfmpegCommand::default();
-    let opened = part.open(&mut command, "");
-    let stream = part.source.audio().map_or(0, |stream| stream.index);
-
-    let audio = opened.audio(stream).then(format_args!("atrim=end={:.6}", limit(part)));
-    command.map(part.correction.apply(audio, plan).then(filters));
-    command.output(output);
-    command
 }

@@ -5,17 +5,11 @@ use std::f64::consts::TAU;
 
 use media_model::step::Strength;
 
-use super::measuring;
-use crate::{
-    number::whole,
-    plan::{audio::AudioPlan, command::FfmpegCommand, part::Part},
-};
-
 /// The samples of an excerpt: 43 ms at 48 kHz, which fits between two words.
-const EXCERPT_SAMPLES: usize = 2_048;
+pub(crate) const EXCERPT_SAMPLES: usize = 2_048;
 /// The excerpts that are spread over the audio.
-const EXCERPTS_MAX: u32 = 1_000;
-/// The most that is read of the file of [`command`].
+pub(crate) const EXCERPTS_MAX: u32 = 1_000;
+/// The most that is read of the file of `measure::excerpts`.
 pub(crate) const EXCERPTS_BYTES_MAX: u64 = EXCERPTS_MAX as u64 * EXCERPT_SAMPLES as u64 * 4;
 /// The quietest one in so many excerpts is taken for a pause.
 const PAUSE_SHARE: usize = 12;
@@ -37,19 +31,8 @@ pub(crate) struct Denoiser {
     strength: Strength,
 }
 
-/// Writes excerpts of a part to `file`, as mono floats.
-pub(crate) fn command(part: &Part<'_>, plan: &AudioPlan, file: &str) -> FfmpegCommand {
-    let all = part.seconds * f64::from(plan.sample_rate) / EXCERPT_SAMPLES as f64;
-    let stride = whole((all / f64::from(EXCERPTS_MAX)).ceil()).max(1);
-    let filters = format!(
-        "aformat=f=flt,aresample,aformat=f=flt:cl=mono,asetnsamples={EXCERPT_SAMPLES},\
-         aselect='not(mod(n,{stride}))'"
-    );
-    measuring(part, plan, &filters, &format!("-f f32le {file}"))
-}
-
 impl Denoiser {
-    /// From the file of [`command`]. `None`: the audio has no pauses that have noise.
+    /// From the file of `measure::excerpts`. `None`: the audio has no pauses that have noise.
     pub(crate) fn measure(file: &[u8], sample_rate: u32, strength: Strength) -> Option<Self> {
         let samples =
             file.as_chunks::<4>().0.iter().map(|bytes| f64::from(f32::from_le_bytes(*bytes)));

@@ -4,11 +4,10 @@ use media_model::{Fault, FaultKind};
 use media_sandbox::{Program, Sandbox, Workspace};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
-use super::{
-    CodeSearch,
-    listing::{self, Code},
+use crate::inspect::{
+    CodeSearch, Detector,
+    codes::listing::{self, Code},
 };
-use crate::inspect::Detector;
 
 const PROGRAM: &str = "ZXingReader";
 const FRAME_FILE: &str = "codes.pgm";
