@@ -141,7 +141,7 @@ impl AssetRecord {
 
     /// The image that stands for it: its cover, or else one of its played version.
     #[must_use]
-    pub fn shown_cover(&self) -> Option<&StoredFile> {
+    pub(crate) fn shown_cover(&self) -> Option<&StoredFile> {
         let cover = self.file(self.asset.cover.as_deref()?)?;
         let images = self.files_of(FileRole::Cover).chain(self.files_of(FileRole::Snapshot));
         let images = images.filter(|image| !image.file.has_own_timeline());

@@ -39,7 +39,7 @@ use crate::{
     blobs::Blobs,
     change,
     search::{
-        Index, TRANSCRIPT_SEARCHES_MAX,
+        Index,
         recordings::{self, UnnotedAssets},
     },
     statistics::Reporter,
@@ -51,6 +51,8 @@ const SUBMIT_WITHIN: Duration = Duration::from_secs(20);
 const FOLLOW_RECORDINGS_EVERY: Duration = Duration::from_mins(1);
 /// Most uploads and fetches whose progress a node shows.
 const PROGRESS_MAX: usize = 4_096;
+/// Most searches in transcripts that a node runs at once.
+pub(crate) const TRANSCRIPT_SEARCHES_MAX: usize = 16;
 
 /// The hosts whose pages may frame the player, as configured at the moment.
 type FrameHosts = Box<dyn Fn() -> Vec<String> + Send>;
@@ -147,7 +149,7 @@ impl Library {
     }
 
     /// Adds to the statistics of an asset of the library `owner`.
-    pub fn count_plays(&self, owner: &str, asset: &str, plays: Plays) {
+    pub(crate) fn count_plays(&self, owner: &str, asset: &str, plays: Plays) {
         self.reporter.count(owner, asset, plays);
     }
 
@@ -326,7 +328,7 @@ impl Library {
     }
 
     /// Has the encryption of new assets checked. Only the first call counts.
-    pub fn check_encryption_by(&self, check: EncryptionCheck) {
+    pub(crate) fn check_encryption_by(&self, check: EncryptionCheck) {
         self.encryption_check.get_or_init(|| check);
     }
 
@@ -375,7 +377,7 @@ impl Library {
     }
 
     /// How far this node is with the upload or fetch of an asset; `None` when it has ended.
-    pub fn set_progress(&self, asset: &str, progress: Option<f64>) {
+    pub(crate) fn set_progress(&self, asset: &str, progress: Option<f64>) {
         let mut all = self.progress.lock();
         all.remove(asset);
         if let Some(progress) = progress.filter(|_| all.len() < PROGRESS_MAX) {

@@ -245,7 +245,7 @@ pub(crate) fn has_lasting_metadata(file: &AssetFile, asset: &Asset) -> bool {
 
 /// The ids of the assets that the mirror makes of a path at the old server.
 #[must_use]
-pub fn mirrored_asset_ids(path: &str) -> id::AssetIds {
+pub(crate) fn mirrored_asset_ids(path: &str) -> id::AssetIds {
     id::AssetIds::derived(&[b"mirror", path.as_bytes()])
 }
 

@@ -60,7 +60,11 @@ impl Library {
     ///
     /// # Errors
     /// Too many viewers are revoked, or the log does not answer.
-    pub async fn revoke_viewer(&self, scope: &Scope, viewer: String) -> Result<(), NodeError> {
+    pub(crate) async fn revoke_viewer(
+        &self,
+        scope: &Scope,
+        viewer: String,
+    ) -> Result<(), NodeError> {
         let command = LibraryCommand::RevokeViewer { library: scope.library.clone(), viewer };
         self.submit(&command).await.inspect_err(|error| {
             if error.code == ErrorCode::TooMany {
@@ -73,7 +77,7 @@ impl Library {
     ///
     /// # Errors
     /// The log cannot be read.
-    pub async fn viewer_revoked_at(
+    pub(crate) async fn viewer_revoked_at(
         &self,
         scope: &Scope,
         viewer: String,

@@ -48,12 +48,12 @@ impl AssetIds {
 
     /// The only one, if no asset can have had it.
     #[must_use]
-    pub fn fresh(&self) -> Option<&str> {
+    pub(crate) fn fresh(&self) -> Option<&str> {
         self.seed.is_none().then_some(self.first.as_str())
     }
 
     /// All of them, in the order of their use.
-    pub fn in_order(self) -> impl Iterator<Item = String> {
+    pub(crate) fn in_order(self) -> impl Iterator<Item = String> {
         let later = self.seed.into_iter().flat_map(|seed| {
             (1..Self::MAX).map(move |turn| derived("AS", &[seed.as_bytes(), &turn.to_be_bytes()]))
         });

@@ -10,9 +10,10 @@ pub mod id;
 mod request;
 mod response;
 
+pub(crate) use cluster_http::endpoint::{Unread, Upload};
 pub use cluster_http::{
     Error,
-    endpoint::{ApiRequest, Created, Endpoint, Reply, Unread, Upload, schema_generator},
+    endpoint::{ApiRequest, Created, Endpoint, Reply},
     rest::{Endpoints, PathParameters},
 };
 pub use cluster_log::{Demand, Exemption, Permit};

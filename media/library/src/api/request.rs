@@ -34,7 +34,7 @@ pub struct LibraryCaller {
 impl LibraryCaller {
     /// With whom the URLs end that it asks for.
     #[must_use]
-    pub fn link_maker(&self, context: &MediaContext) -> proto::link_keys::LinkMaker {
+    pub(crate) fn link_maker(&self, context: &MediaContext) -> proto::link_keys::LinkMaker {
         context.api.authenticator.link_maker(&self.bearer)
     }
 

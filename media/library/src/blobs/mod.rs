@@ -10,7 +10,8 @@ use std::{
 };
 
 use bytes::Bytes;
-pub use cluster_store::{Blob, Reservation};
+pub use cluster_store::Blob;
+pub(crate) use cluster_store::Reservation;
 use cluster_store::{BlobStore, Collection, Redundancy, Store, peer_protocol::Pieces};
 use media_model::Fault;
 use proto::{error::NodeError, id::NodeId};
@@ -43,7 +44,7 @@ impl Blobs {
     ///
     /// # Errors
     /// As [`Self::store`].
-    pub async fn store_hashed(&self, file: &Path, sha256: [u8; 32]) -> Result<Blob, Fault> {
+    pub(crate) async fn store_hashed(&self, file: &Path, sha256: [u8; 32]) -> Result<Blob, Fault> {
         Ok(self.0.store_hashed(file, sha256, Redundancy::Required).await?)
     }
 
@@ -119,13 +120,13 @@ impl Blobs {
 
     /// The folder that [`Self::temporary`] uses.
     #[must_use]
-    pub fn scratch_folder(&self) -> PathBuf {
+    pub(crate) fn scratch_folder(&self) -> PathBuf {
         self.0.volume().scratch_folder()
     }
 
     /// The folder for incomplete uploads, on the same file system as the blobs.
     #[must_use]
-    pub fn uploads_folder(&self) -> PathBuf {
+    pub(crate) fn uploads_folder(&self) -> PathBuf {
         self.0.volume().uploads_folder()
     }
 
@@ -133,13 +134,13 @@ impl Blobs {
     ///
     /// # Errors
     /// The disk fails, or the log does not answer.
-    pub async fn stamp_folder(&self) -> io::Result<bool> {
+    pub(crate) async fn stamp_folder(&self) -> io::Result<bool> {
         self.0.volume().stamp_folder().await
     }
 
     /// Whether the incomplete uploads at another node are to begin again elsewhere.
     #[must_use]
-    pub fn has_lost_uploads(&self, node: NodeId) -> bool {
+    pub(crate) fn has_lost_uploads(&self, node: NodeId) -> bool {
         self.0.volume().has_lost_uploads(node)
     }
 }

@@ -9,16 +9,22 @@ use futures_util::{StreamExt as _, TryStreamExt as _};
 use parking_lot::Mutex;
 use platform_files::{
     disk,
-    tus::{Bounds, Chunk, Writer},
+    tus::{self, Bounds, Chunk, Writer},
 };
+use platform_runtime::conditions::Condition;
 use proto::error::NodeError;
 use tokio::{fs::File, sync::watch};
 
 use crate::{
     api::Error,
     blobs::{Blobs, Reservation},
-    ingest::service::from_tus,
 };
+
+const UPLOADS_FAILING: Condition = Condition::new(
+    "uploadsFailing",
+    "Check the library's disk and its owner.",
+    "/docs/library/uploads.html#if-it-does-not-work",
+);
 
 /// The uploads at this node, by asset. Whoever has an upload's writer may take its entry out.
 pub(crate) type ActiveUploads = Mutex<BTreeMap<String, ActiveUpload>>;
@@ -115,4 +121,15 @@ impl Digest {
 
 fn share(offset: u64, length: Option<u64>) -> f64 {
     length.map_or(0.0, |length| (offset as f64 / length.max(1) as f64).min(1.0))
+}
+
+/// What a client may know of an error; that of a disk goes to the log.
+pub(crate) fn from_tus(error: impl Into<tus::Error>) -> Error {
+    let error = error.into();
+    if let tus::Error::Disk(error) = &error {
+        tracing::warn!(%error, "an upload of the library cannot be written");
+        UPLOADS_FAILING
+            .occurred("", format_args!("An upload of the library was not written: {error}"));
+    }
+    NodeError::from(error).into()
 }

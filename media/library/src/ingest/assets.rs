@@ -29,12 +29,12 @@ use crate::{
     },
     check_new,
     ingest::{
-        active_upload::ActiveUpload,
+        active_upload::{ActiveUpload, from_tus},
         counters::{Outcome, Way, count_end, count_received, count_refusal},
         fetch::Source,
         limits::UploadLimits,
         original::Original,
-        service::{Api, Service, check_kind, from_tus},
+        service::{Api, Service, check_kind},
     },
 };
 

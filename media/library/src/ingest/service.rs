@@ -11,8 +11,8 @@ use axum::extract::FromRef;
 use cluster_mesh::Channel;
 use cluster_store::peer_protocol::Peers;
 use futures_util::future::BoxFuture;
-use platform_files::tus::{self, Uploads};
-use platform_runtime::{conditions::Condition, spawn};
+use platform_files::tus::Uploads;
+use platform_runtime::spawn;
 use proto::error::{ErrorCode, NodeError};
 use tokio_util::sync::CancellationToken;
 
@@ -22,18 +22,12 @@ use crate::{
     blobs::Blobs,
     ingest::{
         Config,
-        active_upload::ActiveUploads,
+        active_upload::{ActiveUploads, from_tus},
         limits::{UploadKind, UploadLimits},
         progress::Board,
     },
     sources::Sources,
 };
-
-const UPLOADS_FAILING: Condition = Condition::new(
-    "uploadsFailing",
-    "Check the library's disk and its owner.",
-    "/docs/library/uploads.html#if-it-does-not-work",
-);
 
 /// Finds an orchestration by its number.
 type LookUp = Box<dyn Fn(Scope, u32) -> BoxFuture<'static, Result<(), Error>> + Send + Sync>;
@@ -121,15 +115,4 @@ pub(crate) async fn check_kind(path: &Path, limits: UploadLimits) -> Result<(), 
     let path = path.to_owned();
     let found = spawn::blocking(move || UploadKind::of(&mut File::open(path)?));
     Ok(wanted.require(found.await.map_err(|_| Error::Internal)?.map_err(from_tus)?)?)
-}
-
-/// What a client may know of an error; that of a disk goes to the log.
-pub(crate) fn from_tus(error: impl Into<tus::Error>) -> Error {
-    let error = error.into();
-    if let tus::Error::Disk(error) = &error {
-        tracing::warn!(%error, "an upload of the library cannot be written");
-        UPLOADS_FAILING
-            .occurred("", format_args!("An upload of the library was not written: {error}"));
-    }
-    NodeError::from(error).into()
 }

@@ -26,7 +26,7 @@ use crate::{
     AssetRecord, StoredFile,
     api::Error,
     blobs::Blobs,
-    playback::{cache::Cache, service::refusal},
+    playback::{cache::Cache, refusal},
 };
 
 /// Files that are inspected at once.

@@ -1,6 +1,8 @@
 //! Counts what is sent, for the metrics and the statistics of assets.
 
-use crate::{AssetRecord, Library, Plays, api::Permit};
+use state_library::library::Plays;
+
+use crate::{AssetRecord, Library, api::Permit};
 
 /// Counts what one request is sent.
 #[derive(Clone)]

@@ -34,8 +34,17 @@ mod speke;
 mod urls;
 mod viewer_claim;
 
+use media_model::Fault;
+use proto::error::NodeError;
+
 pub use self::{
     config::Config,
     service::Playback,
     shares::{AssetShare, AssetShares},
 };
+use crate::api::Error;
+
+/// The answer to a request that ran into a fault.
+fn refusal(fault: impl Into<Fault>) -> Error {
+    NodeError::from(fault.into()).into()
+}

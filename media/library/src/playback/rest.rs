@@ -6,24 +6,23 @@ use proto::{
     error::{ErrorCode, NodeError},
     link_keys::LinkMaker,
 };
+use state_library::library::VIEWER_URL_AGE_MAX;
 
 use crate::{
-    AssetRecord, Change, VIEWER_URL_AGE_MAX,
+    AssetRecord, Change,
     api::{
         ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, LibraryJson, PathParameters, Right,
         invalid,
     },
-    is_for_admins,
     playback::{
         Playback,
         access::{Gate, Pass},
         encryption,
         meter::Meter,
-        routes, selection,
-        service::refusal,
-        urls,
+        refusal, routes, selection, urls,
         viewer_claim::{ViewerClaim, digest_of},
     },
+    spoken::is_for_admins,
 };
 
 /// How long a signature lasts by default, beyond the asset's duration.

@@ -4,10 +4,13 @@ use std::sync::{Arc, OnceLock};
 
 use axum::extract::FromRef;
 use bytes::Bytes;
-use media_model::{Fault, FaultKind, FieldError, encryption::Encryption, step::StreamingFormat};
+use media_model::{
+    Fault, FaultKind, FieldError, asset::PlaybackUrls, encryption::Encryption,
+    step::StreamingFormat,
+};
 use media_package::{Protection, SegmentWriter, Stream};
 use platform_auth::Reloadable;
-use proto::error::NodeError;
+use proto::error::ErrorCode;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::{
@@ -15,15 +18,17 @@ use crate::{
     api::{Error, MediaContext},
     blobs::Blobs,
     playback::{
-        AssetShares, Config,
-        access::Gate,
+        Config,
+        access::{Gate, Pass, Visit},
         cache::{self, Cache},
         encryption,
         keys::{self, KeySet},
         location::Redactor,
+        refusal,
+        shares::{AssetShare, AssetShares},
         source::Source,
         speke::KeyServers,
-        urls::StreamName,
+        urls::{self, StreamName},
     },
     sources::Sources,
 };
@@ -45,7 +50,7 @@ pub struct Playback {
     pub(crate) config: Reloadable<Config>,
     pub(crate) key_servers: KeyServers,
     pub(crate) redactor: Redactor,
-    pub(crate) shares: Arc<OnceLock<Box<dyn AssetShares>>>,
+    shares: Arc<OnceLock<Box<dyn AssetShares>>>,
     indexes: Cache<Indexed>,
     indexing: Arc<Semaphore>,
     segments: Cache<Bytes>,
@@ -227,9 +232,46 @@ impl Playback {
     fn source(&self, stored: &StoredFile) -> Source {
         Source::Blob(self.blobs.clone(), stored.blob.clone())
     }
-}
 
-/// The answer to a request that ran into a fault.
-pub(crate) fn refusal(fault: impl Into<Fault>) -> Error {
-    NodeError::from(fault.into()).into()
+    /// Sets what is asked about signatures that no key of the library has made. Only the first call
+    /// counts.
+    pub fn set_shares(&self, shares: Box<dyn AssetShares>) {
+        self.shares.get_or_init(|| shares);
+    }
+
+    /// As [`Self::own_urls`], for the holder of a link.
+    ///
+    /// # Errors
+    /// As [`Self::urls`].
+    pub fn shared_urls(
+        &self,
+        record: &AssetRecord,
+        share: &AssetShare,
+        seconds: u64,
+    ) -> Result<PlaybackUrls, Error> {
+        let pass = self.gate().of_share(share).sign(&record.asset.id, self.now_s() + seconds, None);
+        urls::playback_urls(record, &pass, &cluster_http::path_prefix::current())
+    }
+
+    /// Admits a visit by the library's keys, or else by a link of its asset.
+    pub(crate) async fn admit(&self, gate: &Gate, visit: &Visit<'_>) -> Result<Pass, Error> {
+        let now_s = self.now_s();
+        let refusal = match gate.admit(visit, now_s) {
+            Err(refusal) if refusal.code() == ErrorCode::LinkInvalid => refusal,
+            decided => return decided,
+        };
+        let Some(shares) = self.shares.get().filter(|_| !visit.query.is_empty()) else {
+            return Err(refusal);
+        };
+
+        // A wrong signature does not learn whether the asset exists.
+        let Ok(record) = self.library.record(visit.asset).await else { return Err(refusal) };
+        let admit_by = |shares: &[AssetShare]| {
+            shares.iter().find_map(|share| gate.of_share(share).admit(visit, now_s).ok())
+        };
+        if let Some(pass) = admit_by(&shares.of(&record.asset).await?) {
+            return Ok(pass);
+        }
+        admit_by(&shares.of_hosts(&record.asset).await?).ok_or(refusal)
+    }
 }

@@ -7,7 +7,7 @@ use proto::error::ErrorCode;
 use crate::{
     Library, Search, Term,
     api::{ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, Right, invalid},
-    search::{Phrases, TranscriptResults, TranscriptSearch},
+    spoken::{Phrases, TranscriptResults, TranscriptSearch},
 };
 
 const HITS_DEFAULT: usize = 5;

@@ -32,10 +32,10 @@ pub(crate) struct Index {
 }
 
 /// The assets that pass a search, without their rows.
-pub(super) struct Candidates {
+pub(crate) struct Candidates {
     /// Of each, in the order asked for.
-    pub(super) cursors: Vec<Cursor>,
-    pub(super) has_more: bool,
+    pub(crate) cursors: Vec<Cursor>,
+    pub(crate) has_more: bool,
 }
 
 struct Entry {
@@ -98,7 +98,7 @@ impl Index {
     }
 
     /// As [`Self::search`], for a caller that goes through the page and may stop anywhere.
-    pub(super) fn candidates(
+    pub(crate) fn candidates(
         &self,
         view: &dyn View,
         library: &str,
@@ -111,7 +111,7 @@ impl Index {
     }
 
     /// Keeps the words of an asset's subtitles, unless they were read of another version.
-    pub(super) fn keep_vocabulary(&mut self, id: &str, version: u64, vocabulary: String) {
+    pub(crate) fn keep_vocabulary(&mut self, id: &str, version: u64, vocabulary: String) {
         let entry = self.entries.get_mut(id).filter(|entry| entry.version == version);
         let Some(entry) = entry.filter(|entry| entry.vocabulary.is_none()) else { return };
         if self.vocabulary_bytes + vocabulary.len() > VOCABULARY_BYTES_MAX {

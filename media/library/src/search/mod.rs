@@ -4,32 +4,27 @@
 //! match as substrings, so scripts without spaces need no dictionary.
 //!
 //! Codemap: `query` what is asked for; `term` its conditions; `index` the entries and their scan;
-//! `spoken` the search in subtitles, and `transcript` in one track of them; `recordings` what
+//! `recordings` what
 //! time shift leaves out; `journal` how that and the index follow the rows.
 
 mod index;
 mod journal;
 mod query;
 pub(crate) mod recordings;
-mod spoken;
 mod term;
 #[cfg(test)]
 mod tests;
-mod transcript;
 
 use media_model::asset::Asset;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 pub(crate) use self::{
-    index::Index,
-    query::{PARAMETERS, time},
-    spoken::{SEARCHES_MAX as TRANSCRIPT_SEARCHES_MAX, TranscriptResults, TranscriptSearch},
-    transcript::Phrases,
+    index::{Candidates, Index},
+    query::{Cursor, PARAMETERS, time},
 };
 pub use self::{
     query::Search,
-    spoken::is_for_admins,
     term::{AssetKind, Term},
 };
 
@@ -45,6 +40,6 @@ pub struct AssetList {
     pub next: Option<String>,
 }
 
-fn count_refusals(reason: &'static str) {
+pub(crate) fn count_refusals(reason: &'static str) {
     metrics::counter!("stoa_library_refused_total", "reason" => reason).increment(1);
 }

@@ -43,15 +43,15 @@ const DAY_MS: u64 = 86_400_000;
 #[derive(Clone, Debug)]
 pub struct Search {
     /// In each, one of the terms must hold.
-    pub(super) clauses: Vec<Vec<Term>>,
+    pub(crate) clauses: Vec<Vec<Term>>,
     pub(super) stage: Option<Stage>,
     pub(super) created_ms: RangeInclusive<u64>,
     pub(super) duration_ms: RangeInclusive<u64>,
     pub(super) order: Order,
-    pub(super) after: Option<Cursor>,
+    pub(crate) after: Option<Cursor>,
     /// The matches that are skipped before the page.
     pub(super) offset: usize,
-    pub(super) limit: usize,
+    pub(crate) limit: usize,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,7 +83,7 @@ enum ReviewFilter {
 
 /// The order, and the sort key of the last asset of a page.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Cursor(pub(super) Order, pub(super) (u64, String, String));
+pub(crate) struct Cursor(pub(super) Order, pub(super) (u64, String, String));
 
 impl Search {
     /// Reads the query parameters of `GET /v1/assets`. Empty values, as forms send them, count as
@@ -197,11 +197,11 @@ impl Search {
 
 impl Cursor {
     /// The id of the asset after which it goes on.
-    pub(super) fn asset(&self) -> &str {
+    pub(crate) fn asset(&self) -> &str {
         &self.1.2
     }
 
-    pub(super) fn write(&self) -> String {
+    pub(crate) fn write(&self) -> String {
         BASE64_URL_SAFE_NO_PAD.encode(serde_json::json!(self).to_string())
     }
 

@@ -2,7 +2,7 @@
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
-use crate::{api::id::AssetIds, mirrored_asset_ids};
+use crate::{api::id::AssetIds, versions::mirrored_asset_ids};
 
 /// The longest path; object stores have the same limit.
 const BYTES_MAX: usize = 1_024;

@@ -18,12 +18,12 @@ use crate::{
     AssetEdit, Change,
     api::{Error, Exemption, Permit, Scope, id, invalid},
     ingest::{
-        active_upload::ActiveUpload,
+        active_upload::{ActiveUpload, from_tus},
         assets::check_waiting,
         counters::{Outcome, Way, count_end, count_refusal},
         limits::UploadLimits,
         original::{Original, file_name},
-        service::{Service, check_kind, from_tus},
+        service::{Service, check_kind},
     },
 };
 

@@ -13,3 +13,6 @@ mod signed;
 mod upkeep;
 
 pub(crate) use self::{chunks::serve_peers, rest::endpoints, upkeep::keep_tidy};
+
+/// The path at which uploads are created.
+const ALL: &str = "/v1/assets/uploads";

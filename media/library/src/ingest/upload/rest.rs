@@ -15,20 +15,21 @@ use platform_files::tus::{self, Chunk, Creation, Progress};
 use proto::error::ErrorCode;
 
 use super::{
+    ALL,
     chunks::progress,
     signed::{self, SIGNATURE, SignedCaller},
 };
 use crate::{
     api::{ApiRequest, Endpoint, Endpoints, Error, LibraryCaller, Right, Unread, Upload},
     ingest::{
+        active_upload::from_tus,
         assets::{UPLOADER, put_original},
         counters::{count_received, count_refusal},
         limits::UploadLimits,
-        service::{Api, from_tus},
+        service::Api,
     },
 };
 
-pub(super) const ALL: &str = "/v1/assets/uploads";
 const ONE: &str = "/v1/assets/uploads/{id}";
 
 const TOKEN_OR_SIGNATURE: cluster_http::endpoint::Right<Anonymous> = Anonymous::proof_in_handler(

@@ -22,7 +22,7 @@ use serde::Serialize;
 use serde_json::Value;
 use state_library::library::UPLOAD_IDLE_MAX;
 
-use super::{rest::ALL, signature::UploadGrant};
+use super::{ALL, signature::UploadGrant};
 use crate::{
     api::{
         ApiRequest, Created, Endpoint, Endpoints, Error, LibraryCaller, LibraryRequestExt as _,

@@ -13,8 +13,9 @@ use tokio::time::sleep;
 use crate::{
     api::Error,
     ingest::{
+        active_upload::from_tus,
         counters::{Outcome, Way, count_end},
-        service::{Service, from_tus},
+        service::Service,
     },
 };
 

@@ -22,9 +22,7 @@ use crate::{
         access::{MANIFEST_AGE_S_MAX, MEDIA_AGE_S_MAX},
         location::RedactedFile,
         meter::Meter,
-        selection,
-        service::refusal,
-        urls,
+        refusal, selection, urls,
     },
 };
 

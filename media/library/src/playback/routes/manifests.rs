@@ -17,8 +17,7 @@ use crate::{
     playback::{
         Playback, encryption,
         keys::KeySet,
-        selection,
-        service::refusal,
+        refusal, selection,
         urls::{self, StreamName},
     },
 };

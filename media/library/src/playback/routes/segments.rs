@@ -22,8 +22,7 @@ use crate::{
     playback::{
         Playback,
         access::MEDIA_AGE_S_MAX,
-        selection,
-        service::refusal,
+        refusal, selection,
         urls::{self, StreamName},
     },
 };

@@ -4,6 +4,10 @@
 //! in the order asked for, until its page is full or its time is up. It leaves each asset's
 //! *vocabulary* in the index, by which later searches pass over assets that lack one of their
 //! words. Any change of an asset drops its vocabulary. An answer never depends on what is kept.
+//!
+//! Codemap: `transcript` the search in one track.
+
+mod transcript;
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -21,16 +25,15 @@ use proto::{
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{
-    Search, Term, count_refusals,
-    index::Candidates,
-    query::Cursor,
-    transcript::{Phrases, Transcript},
+pub(crate) use self::transcript::Phrases;
+use self::transcript::Transcript;
+use crate::{
+    AssetRecord, Library,
+    api::Scope,
+    search::{Candidates, Cursor, Search, Term, count_refusals},
+    service::TRANSCRIPT_SEARCHES_MAX,
 };
-use crate::{AssetRecord, Library, api::Scope};
 
-/// Most searches in transcripts that a node runs at once.
-pub(crate) const SEARCHES_MAX: usize = 16;
 /// After this time a search answers with what it has, and with a cursor.
 const SEARCH_MS_MAX: u64 = 2_000;
 /// The assets that one scan of the index selects.
@@ -92,7 +95,7 @@ struct TranscriptHit {
 /// Whether, of the operators, only admins may listen to an asset: it is a recorded call, or a task
 /// may have been given one. The stream of a private call can also be recorded like any other.
 #[must_use]
-pub fn is_for_admins(asset: &Asset) -> bool {
+pub(crate) fn is_for_admins(asset: &Asset) -> bool {
     matches!(asset.source, AssetSource::Call | AssetSource::Task)
         || asset.stream.as_deref().is_some_and(is_off_air)
 }
@@ -114,7 +117,8 @@ impl Library {
     ) -> Result<TranscriptResults, NodeError> {
         let _place = self.transcript_searches.try_acquire().map_err(|_| {
             count_refusals("transcript_searches");
-            let message = format!("the node runs {SEARCHES_MAX} searches in transcripts already");
+            let message =
+                format!("the node runs {TRANSCRIPT_SEARCHES_MAX} searches in transcripts already");
             NodeError::new(ErrorCode::NodeOverloaded, message)
         })?;
         let until_ms = self.context.log.log_time().0 + SEARCH_MS_MAX;
