@@ -23,7 +23,7 @@ impl Config {
         let signers = [
             ("webhook.api_key", &self.webhook.api_key),
             ("callbacks.api_key", &self.callbacks.api_key),
-            ("push.webhook.api_key", &self.push.providers.webhook.api_key),
+            ("push.webhook.api_key", &self.push.webhook.api_key),
         ];
         let named = signers.into_iter().filter(|(_, key)| !key.is_empty());
         // Development mode adds a key of its own, and is open anyway.

@@ -78,7 +78,7 @@ impl Config {
         let mut details = Vec::new();
         for key in changed {
             if is_among(key, &["applications", "key_grants", "keys"]) {
-                let pointer = format!("/{}", key.replace('.', "/"));
+                let pointer = pointer(key);
                 describe(key, before.pointer(&pointer), after.pointer(&pointer), &mut details);
             } else {
                 details.push(key.clone());
@@ -114,6 +114,11 @@ impl Config {
 /// Whether a key is one of these, or in one of these sections.
 pub(super) fn is_among(key: &str, listed: &[&str]) -> bool {
     listed.iter().any(|listed| key == *listed || key.starts_with(&format!("{listed}.")))
+}
+
+/// The JSON pointer of a key.
+pub(super) fn pointer(key: &str) -> String {
+    format!("/{}", key.replace('.', "/"))
 }
 
 fn differing(key: &str, before: &Value, after: &Value) -> Vec<String> {

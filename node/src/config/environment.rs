@@ -8,7 +8,7 @@ use std::{env, net::IpAddr};
 
 use serde_json::Value;
 
-use super::nesting;
+use super::literal;
 
 const PREFIX: &str = "STOA_";
 
@@ -54,13 +54,9 @@ impl Variable {
             return None;
         }
 
-        // As a text, it is refused by name where a list or a table is expected.
-        if !nesting::is_shallow_value(text) {
-            return Some(text.into());
-        }
-
-        let Ok(by_its_look) = self.text.parse::<figment::value::Value>();
-        Some(match (default, serde_json::to_value(by_its_look).ok()?) {
+        // What nests too deep stays a text, which is refused by name where a table is expected.
+        let Some(read) = literal::parse(text) else { return Some(text.into()) };
+        Some(match (default, read) {
             (Value::String(_), unquoted @ Value::String(_)) => unquoted,
             // A secret may look like a number.
             (Value::String(_), _) => text.into(),
@@ -123,7 +119,7 @@ mod tests {
 
     #[test]
     fn a_value_that_nests_too_deep_is_only_a_text() {
-        for level in ["[", "{a=", "[\"]\","] {
+        for level in ["[", "{a=", "[\"]\",", "[a\",[\"]\","] {
             let deep = level.repeat(20_000);
             assert_eq!(value(&deep, &json!([])), Some(deep.into()), "{level}");
         }

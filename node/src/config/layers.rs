@@ -10,12 +10,7 @@ use anyhow::bail;
 use applications::ApplicationConfig;
 use serde_json::{Map, Value, json};
 
-use super::{
-    Config, aliases,
-    environment::Variable,
-    reader::{self, WrongValue},
-    unknown_keys, values,
-};
+use super::{Config, environment::Variable, reader, unknown_keys, values};
 
 /// Stands for the names that the operator chooses, such as those of API keys.
 pub(super) const ANY_NAME: &str = "*";
@@ -27,8 +22,8 @@ type KeyPath = Vec<String>;
 pub(super) struct Layers {
     defaults: Value,
     merged: Value,
-    /// The keys that were set, each with the name of its variable if it has one.
-    given: BTreeMap<KeyPath, Option<String>>,
+    /// The names of the variables that have set keys, by key.
+    variables: BTreeMap<String, String>,
 }
 
 /// The keys of one source.
@@ -51,7 +46,7 @@ impl Layers {
         {
             set(&mut defaults, &[table.to_owned(), ANY_NAME.to_owned()], entry);
         }
-        Ok(Self { defaults, merged, given: BTreeMap::new() })
+        Ok(Self { defaults, merged, variables: BTreeMap::new() })
     }
 
     pub(super) fn add_file(&mut self, entries: Map<String, Value>) -> anyhow::Result<()> {
@@ -81,32 +76,15 @@ impl Layers {
     /// A value is wrong. The error names its key, and quotes no secret.
     pub(super) fn config(&self) -> anyhow::Result<Config> {
         reader::read(&self.merged).map_err(|fault| {
-            let fault = self.narrow(fault);
             let key = fault.key();
-            let is_its = |path: &KeyPath| key.split('[').next() == Some(&path.join("."));
-            let variable = self.given.iter().find(|(path, _)| is_its(path));
-            let variable = variable.and_then(|(_, variable)| variable.as_ref());
+            let variable = key.split('[').next().and_then(|key| self.variables.get(key));
             let source = variable.map(|name| format!(" (from the variable {name})"));
             anyhow::anyhow!("{key}{} {}", source.unwrap_or_default(), fault.complaint())
         })
     }
 
-    /// A struct with a flattened part fails as a whole. The key to blame is the one that fails
-    /// among the defaults alone.
-    fn narrow(&self, fault: WrongValue) -> WrongValue {
-        let section = format!("{}.", fault.key());
-        let within = self.given.keys().filter(|path| path.join(".").starts_with(&section));
-        let mut blamed = within.filter_map(|path| {
-            let value = path.iter().try_fold(&self.merged, |tree, name| tree.get(name))?;
-            let mut alone = serde_json::to_value(Config::default()).ok()?;
-            set(&mut alone, path, value.clone());
-            Some(reader::read::<Config>(&alone).err()?.at(path))
-        });
-        blamed.next().unwrap_or(fault)
-    }
-
     fn default_of(&self, written: &[String], variable: Option<&str>) -> anyhow::Result<&Value> {
-        let path = aliases::full_name(written);
+        let path = full_name(written);
         let mut default = &self.defaults;
         for (depth, name) in path.iter().enumerate() {
             let Some(within) = default.get(name).or_else(|| default.get(ANY_NAME)) else {
@@ -136,7 +114,7 @@ impl Layers {
             given => given,
         };
 
-        let path = aliases::full_name(written);
+        let path = full_name(written);
         // The operator's own names say nothing about their values.
         let is_own_name = path.first().is_some_and(|table| table == "key_grants");
         let name = path.last().filter(|_| !is_own_name);
@@ -157,8 +135,16 @@ impl Layers {
     fn lay(&mut self, layer: Layer) {
         for (path, Setting { value, variable, .. }) in layer {
             set(&mut self.merged, &path, value);
-            self.given.insert(path, variable);
+            self.variables.extend(variable.map(|name| (path.join("."), name)));
         }
+    }
+}
+
+/// The full name of a key that has a short one too: `public_ip` is `rtc.node_ips`.
+fn full_name(path: &[String]) -> KeyPath {
+    match path {
+        [name] if name == "public_ip" => vec!["rtc".to_owned(), "node_ips".to_owned()],
+        _ => path.to_vec(),
     }
 }
 

@@ -3,12 +3,15 @@
 //!
 //! An unknown key is an error: a typo must not silently run with a default.
 //!
-//! Codemap: `settings` the keys; `files` and `environment` the sources, which `layers` merges;
-//! `values` the spellings of times, sizes and ports; `reader` and `unknown_keys` the errors;
-//! `listeners` the ports; `domain` what follows from a name; `livekit` LiveKit's keys; `secrets`
-//! which can be guessed; `open_access` the settings that would let anybody in.
+//! Every setting takes one way: `files` and `environment` (with `literal`) read the sources,
+//! `layers` lays them over the defaults in one tree of values, and `reader` fills the structs from
+//! that tree. The structs are large, and are compiled again for each further deserializer.
+//!
+//! Codemap: `settings` the keys; `values` the spellings of times, sizes and ports; `unknown_keys`
+//! what a wrong key may have meant; `listeners` the ports; `domain` what follows from a name;
+//! `livekit` LiveKit's keys; `secrets` which can be guessed; `open_access` the settings that would
+//! let anybody in.
 
-mod aliases;
 mod application_sections;
 mod changes;
 mod domain;
@@ -20,6 +23,7 @@ mod history;
 mod key_lines;
 mod layers;
 mod listeners;
+mod literal;
 pub(crate) mod livekit;
 mod named_files;
 mod nesting;
@@ -125,11 +129,6 @@ impl Source {
             arguments.extend(value.into_iter().flat_map(|value| [name.into(), value]));
         }
         arguments
-    }
-
-    /// Whether this section stands in `keys_file`, where it has no effect.
-    pub(crate) fn ignores(&self, section: &str) -> bool {
-        self.ignored.iter().any(|name| name == section)
     }
 }
 
@@ -370,7 +369,7 @@ impl Config {
     fn check_values(&self) -> anyhow::Result<()> {
         secrets::check(self)?;
         self.key_settings().check()?;
-        if self.source.ignores("applications") {
+        if self.ignores_section("applications") {
             bail!("[applications] in keys_file limits no key: move it to the configuration file");
         }
         self.check_applications()?;
@@ -451,7 +450,7 @@ impl Config {
         }
         for (setting, key) in [
             ("callbacks.api_key", &self.callbacks.api_key),
-            ("push.webhook.api_key", &self.push.providers.webhook.api_key),
+            ("push.webhook.api_key", &self.push.webhook.api_key),
         ] {
             if !key.is_empty() && !self.keys.contains_key(key) {
                 bail!("{setting} is not the name of a configured key");

@@ -6,7 +6,7 @@ use std::{collections::BTreeMap, fs, path::Path};
 use aws_lc_rs::digest::{Context, SHA256};
 use serde_json::{Value, to_value};
 
-use super::Config;
+use super::{Config, changes::pointer};
 
 /// The keys that name such a file or folder. The entries of `keys_file` are compared as `keys`.
 /// The carriers of `sms` are a list, and each compares its own file.
@@ -51,10 +51,6 @@ impl Config {
         self.source.digests = FileDigests(KEYS.into_iter().filter_map(digest_of).collect());
         Ok(self)
     }
-}
-
-fn pointer(key: &str) -> String {
-    format!("/{}", key.replace('.', "/"))
 }
 
 /// A file that cannot be read counts as empty. The check of its key reports that.

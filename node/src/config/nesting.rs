@@ -6,21 +6,7 @@ use anyhow::{Context as _, ensure};
 use yaml_rust2::{Event, parser::Parser};
 
 /// Most lists and tables within each other. No setting needs a quarter of them.
-const NESTING_MAX: usize = 32;
-
-/// Whether the brackets and braces in the value of a variable keep to the limit.
-pub(super) fn is_shallow_value(text: &str) -> bool {
-    let (mut depth, mut is_quoted) = (0_usize, false);
-    text.bytes().all(|byte| {
-        match byte {
-            b'"' => is_quoted = !is_quoted,
-            b'[' | b'{' => depth += 1,
-            b']' | b'}' if !is_quoted => depth = depth.saturating_sub(1),
-            _ => {}
-        }
-        depth <= NESTING_MAX
-    })
-}
+pub(super) const NESTING_MAX: usize = 32;
 
 /// Refuses TOML that nests too deep. Its parser allows 80 inline tables, and in each of them a key
 /// with 80 dots, which are tables too.

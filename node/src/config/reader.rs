@@ -1,5 +1,8 @@
 //! Reads the merged values into the configuration's structs. Its errors name the key, show a right
 //! value, and quote no wrong one, which may be a secret.
+//!
+//! No section may use `#[serde(flatten)]`: serde would read it from a copy of its own, and an error
+//! would name the section instead of the key.
 
 use std::{fmt, iter::Enumerate, slice};
 
@@ -11,10 +14,14 @@ use serde_json::{Map, Value, map};
 
 use super::{unknown_keys::nearest, values::Quantity};
 
-/// A value that its key does not take.
+/// A value that its key does not take. It is boxed because every key of every section has code
+/// that passes it on.
 #[derive(Debug, thiserror::Error)]
 #[error("{} {}", self.key(), self.complaint())]
-pub(super) struct WrongValue {
+pub(super) struct WrongValue(Box<Fault>);
+
+#[derive(Debug)]
+struct Fault {
     /// Names and indexes, the innermost first.
     path: Vec<Step>,
     cause: Cause,
@@ -41,7 +48,7 @@ pub(super) fn read<T: DeserializeOwned>(root: &Value) -> Result<T, WrongValue> {
 impl WrongValue {
     /// Such as `sms.carriers[0].rate`.
     pub(super) fn key(&self) -> String {
-        let steps = self.path.iter().rev().map(|step| match step {
+        let steps = self.0.path.iter().rev().map(|step| match step {
             Step::Name(name) => format!(".{name}"),
             Step::Index(index) => format!("[{index}]"),
         });
@@ -50,12 +57,12 @@ impl WrongValue {
 
     /// The rest of a sentence that begins with the key.
     pub(super) fn complaint(&self) -> String {
-        let name = self.path.iter().find_map(|step| match step {
+        let name = self.0.path.iter().find_map(|step| match step {
             Step::Name(name) => Some(name.as_str()),
             Step::Index(_) => None,
         });
         let name = name.unwrap_or_default();
-        let expected = match &self.cause {
+        let expected = match &self.0.cause {
             Cause::Expected(expected) => expected,
             Cause::Complaint(complaint) => return complaint.clone(),
         };
@@ -72,7 +79,7 @@ impl WrongValue {
             "u64" | "usize" | "i32" | "i64" => number(""),
             "f32" | "f64" => "a number such as 0.5".to_owned(),
             "a boolean" => "true or false".to_owned(),
-            "a string" if matches!(self.path.last(), Some(Step::Name(first)) if first == "keys") => {
+            "a string" if matches!(self.0.path.last(), Some(Step::Name(first)) if first == "keys") => {
                 "a secret in quotes; a setting belongs above the first section".to_owned()
             }
             "a string" | "path string" => format!("a text in quotes, as in {name} = \"text\""),
@@ -90,17 +97,12 @@ impl WrongValue {
         format!("must be {right}")
     }
 
-    /// The same cause at another key.
-    pub(super) fn at(self, path: &[String]) -> Self {
-        Self { path: path.iter().rev().cloned().map(Step::Name).collect(), ..self }
-    }
-
-    const fn new(cause: Cause) -> Self {
-        Self { path: Vec::new(), cause }
+    fn new(cause: Cause) -> Self {
+        Self(Box::new(Fault { path: Vec::new(), cause }))
     }
 
     fn within(mut self, step: Step) -> Self {
-        self.path.push(step);
+        self.0.path.push(step);
         self
     }
 }

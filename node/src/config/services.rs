@@ -69,17 +69,15 @@ impl Config {
 
     /// What the gateways of a node and of an edge have in common.
     pub(crate) fn http_settings(&self) -> gateway::Config {
-        let ice_servers = self.rtc.ice_servers.iter().map(|server| gateway::IceServer {
-            urls: server.urls.clone(),
-            username: server.username.clone(),
-            credential: server.credential.clone(),
-        });
         gateway::Config {
             behind_proxy: self.behind_proxy,
-            trusted_proxies: self.trusted_proxies.clone(),
-            metrics_addresses: self.metrics_addresses.clone(),
+            trusted_proxies: self.trusted_proxies.iter().map(|network| (*network).into()).collect(),
+            metrics_addresses: self
+                .metrics_addresses
+                .iter()
+                .map(|network| (*network).into())
+                .collect(),
             path_prefix: self.path_prefix().unwrap_or_default().into(),
-            ice_servers: ice_servers.collect(),
             limits: self.gateway_limits(),
             manual: crate::book::find,
             ..gateway::Config::default()

@@ -159,6 +159,7 @@ fn a_wrong_variable_is_named_and_so_is_the_right_one() {
         ("STOA_CHAT_LIMITS_FRAME_BYTES", "1", "did you mean STOA_CHAT__LIMITS__FRAME_BYTES?"),
         ("STOA_DAAT", "/data", "did you mean STOA_DATA?"),
         ("STOA_IMAGE", "stoa", "another prefix"),
+        ("STOA_PUSH__WEB", "{enabled = 2}", "push.web.enabled (from the variable STOA_PUSH__WEB)"),
         ("STOA_PUBLIC_IP", "a.example", "rtc.node_ips[0] (from the variable STOA_PUBLIC_IP) must"),
     ] {
         let error = with_variables(&[(name, text)]).unwrap_err().to_string();

@@ -139,12 +139,22 @@ impl fmt::Debug for ApnsToken {
 }
 
 impl Config {
-    /// Checks the keys, and the files that they name: all that [`Providers::new`] does without a
-    /// [`Setup`].
+    /// Checks the keys, and the files that they name, as far as that works without a [`Setup`].
     ///
     /// # Errors
     /// Names the key and the cause.
     pub fn check(&self) -> Result<(), ConfigError> {
+        for (key, value, range) in [
+            ("delay_ms", self.delay_ms, 0..=60_000),
+            ("active_delay_s", self.active_delay_s, 0..=600),
+            ("group_interval_s", self.group_interval_s, 0..=3_600),
+            ("ttl_s", self.ttl_s, 60..=28 * 86_400),
+        ] {
+            if !range.contains(&value) {
+                return Err(ConfigError::Range { key, range });
+            }
+        }
+
         let roots = Roots::read(&self.ca_file)?;
         WebPush::new(&self.web, &[0; 32], false, &roots)?;
         Apns::new(&self.apns, &roots)?;

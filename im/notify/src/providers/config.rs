@@ -1,15 +1,30 @@
-//! The providers' keys of the section `[push]`.
+//! The section `[push]`.
 
-use std::fmt;
+use std::{fmt, ops::RangeInclusive};
 
 use platform_outbound::HttpUrl;
 use serde::{Deserialize, Serialize};
 use url::Url;
 
-/// The providers. Meant to be flattened into `[push]`.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+use crate::providers::Preview;
+
+/// The section `[push]`. All nodes should have the same.
+#[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Config {
+    /// The most that a notification reveals: `full` shows the text, `sender` only who wrote, and
+    /// `none` only that something came. Users may choose less.
+    pub preview: Preview,
+    /// The milliseconds that a user has to read a message before it is pushed, at most 60000.
+    pub delay_ms: u64,
+    /// The seconds that a user has to read a message if another device was used within the last
+    /// minute, at most 600.
+    pub active_delay_s: u64,
+    /// The least time between two updates of a group's unread notification, at most 3600 seconds.
+    pub group_interval_s: u64,
+    /// How long a notification is kept and retried for a device that is away, from 60 seconds to
+    /// 28 days.
+    pub ttl_s: u64,
     /// Whether Web Push endpoints may be on this machine, in private networks or without TLS. In
     /// development mode they always may.
     pub private_networks: bool,
@@ -93,6 +108,14 @@ pub enum ConfigError {
         /// What is wrong, as the rest of a sentence.
         cause: &'static str,
     },
+    /// A number is out of its range.
+    #[error("push.{key} must be from {} to {}", range.start(), range.end())]
+    Range {
+        /// The key, without `push.`.
+        key: &'static str,
+        /// Its range.
+        range: RangeInclusive<u64>,
+    },
     /// The file that it names cannot be read.
     #[error("push.{key} cannot be read: {cause}")]
     Unreadable {
@@ -101,6 +124,24 @@ pub enum ConfigError {
         /// The system's error.
         cause: std::io::ErrorKind,
     },
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self {
+            preview: Preview::Full,
+            delay_ms: 2_000,
+            active_delay_s: 30,
+            group_interval_s: 300,
+            ttl_s: 86_400,
+            private_networks: false,
+            ca_file: String::new(),
+            web: WebConfig::default(),
+            apns: ApnsConfig::default(),
+            fcm: FcmConfig::default(),
+            webhook: WebhookConfig::default(),
+        }
+    }
 }
 
 impl Default for WebConfig {

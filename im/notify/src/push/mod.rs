@@ -49,12 +49,9 @@ use im_server::ServiceContext;
 use platform_runtime::spawn;
 use tokio_util::sync::CancellationToken;
 
-pub use self::{
-    config::{Config, ConfigError},
-    quiet::is_quiet,
-    rest::personal_data,
-};
 use self::{dispatcher::DispatchWorker, reminders::ReminderWorker, service::Service};
+pub use self::{quiet::is_quiet, rest::personal_data};
+pub use crate::providers::{Config, ConfigError};
 
 /// The service on one node. Cheap to clone.
 #[derive(Clone)]

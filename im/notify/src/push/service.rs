@@ -59,7 +59,7 @@ impl Service {
         }
         let (setup, new) = (setup(&self.context, self.seed().await?), Arc::clone(&config));
         let secret = Secret::from(setup.vapid_seed);
-        let made = spawn::blocking(move || Providers::new(&new.providers, &setup));
+        let made = spawn::blocking(move || Providers::new(&new, &setup));
         NOT_RELOADED.clear("");
         let providers = match (made.await.map_err(|_| Error::Internal)?, known.as_ref()) {
             (Ok(providers), _) => providers,

@@ -7,7 +7,6 @@ use std::{collections::BTreeMap, fs, path::PathBuf, time::Duration};
 
 use anyhow::{Context as _, Result, bail};
 use clap::{ArgAction, Parser, ValueEnum, builder::PossibleValue};
-use figment::providers::{Format as _, Toml};
 use serde_json::Value;
 
 use super::{
@@ -261,7 +260,7 @@ pub(crate) fn parse(file: &str, own: &[String]) -> Result<Args> {
 /// The command line that a file and one's own words make up together. What is in both, the file
 /// does not say.
 fn words(file: &str, own: &[String]) -> Result<Vec<String>> {
-    let keys: BTreeMap<String, Value> = Toml::from_str(file)?;
+    let keys: BTreeMap<String, Value> = toml::from_str(file)?;
     let mut words = Vec::new();
     for (key, value) in keys {
         let flag = format!("--{key}");

@@ -10,7 +10,7 @@ mod source;
 use serde_json::{Map, Value, json};
 
 use self::source::{Field, Kind, Struct, Structs};
-use super::{Config, environment};
+use super::{Config, changes::pointer, environment};
 use crate::reference::{assert_up_to_date, workspace, wrap};
 
 const PAGE: &str = "docs/reference/keys.md";
@@ -174,11 +174,6 @@ fn entry_defaults(path: &str, entry: &Struct) -> Value {
     let config: Config = serde_json::from_value(given).unwrap();
     let read = serde_json::to_value(config).unwrap();
     read.pointer(&pointer(path)).unwrap()[0].clone()
-}
-
-/// The JSON pointer of a key.
-fn pointer(path: &str) -> String {
-    format!("/{}", path.replace('.', "/"))
 }
 
 fn type_name(kind: &Kind, default: Option<&Value>) -> String {

@@ -25,7 +25,6 @@ pub(super) struct Field {
     pub(super) kind: Kind,
     /// Whether it may be left out although the others may not.
     pub(super) has_default: bool,
-    is_flattened: bool,
 }
 
 /// A field's type, without `Option` and without the path of its name.
@@ -49,21 +48,11 @@ impl Structs {
 
     /// The fields of the struct with this name and exactly these keys. Many structs are called
     /// `Config`, and their keys tell them apart without resolving imports.
-    pub(super) fn fields(&self, name: &str, keys: &BTreeSet<&str>) -> Option<Vec<&Field>> {
-        self.0.iter().filter(|candidate| candidate.name == name).find_map(|candidate| {
-            let (flattened, mut fields): (Vec<&Field>, Vec<&Field>) =
-                candidate.fields.iter().partition(|field| field.is_flattened);
-            let mut missing = keys.clone();
-            if !fields.iter().all(|field| missing.remove(field.name.as_str())) {
-                return None;
-            }
-
-            if !missing.is_empty() {
-                let Kind::Named(inner) = &flattened.first()?.kind else { return None };
-                fields.extend(self.fields(inner, &missing)?);
-            }
-            Some(fields)
-        })
+    pub(super) fn fields(&self, name: &str, keys: &BTreeSet<&str>) -> Option<&[Field]> {
+        let named = self.0.iter().filter(|candidate| candidate.name == name);
+        named
+            .map(|candidate| &candidate.fields[..])
+            .find(|fields| *keys == fields.iter().map(|field| field.name.as_str()).collect())
     }
 
     fn add_folder(&mut self, folder: &Path) {
@@ -113,7 +102,6 @@ impl Field {
             doc: lines.join(" "),
             kind: Kind::new(&field.ty)?,
             has_default: has_serde_option(&field.attrs, "default"),
-            is_flattened: has_serde_option(&field.attrs, "flatten"),
         })
     }
 }
