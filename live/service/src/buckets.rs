@@ -3,7 +3,8 @@
 use std::{collections::BTreeMap, io, sync::Arc};
 
 use platform_files::{Bucket, S3};
-use rooms_signal::streams::BucketFolder;
+
+use crate::stream_api::BucketFolder;
 
 /// The bucket of `live.store`, and those of `egress.buckets`. Cheap to clone.
 #[derive(Clone, Debug, Default)]
