@@ -13,7 +13,7 @@ mod response;
 pub(crate) use cluster_http::endpoint::{Unread, Upload};
 pub use cluster_http::{
     Error,
-    endpoint::{ApiRequest, Created, Endpoint, Reply},
+    endpoint::{ApiRequest, Created, Endpoint, Reply, schema_generator},
     rest::{Endpoints, PathParameters},
 };
 pub use cluster_log::{Demand, Exemption, Permit};
