@@ -31,10 +31,13 @@ use platform_runtime::spawn;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+pub(crate) use self::http::fault_of;
 pub use self::{
     config::{BucketConfig, Config, FolderConfig},
-    dash::manifest::{Addressing, Part, Presentation, Representation, read_manifest},
-    http::fault_of,
+    dash::{
+        addressing::{Addressing, Part, Representation},
+        manifest::{Presentation, read_manifest},
+    },
     locations::{Object, Skipped},
     omissions::OfferedTracks,
     segments::mp4::{AudioJoiner, indexed_segments},
@@ -88,7 +91,7 @@ impl Sources {
 
     /// A request to a caller's URL, guarded at every look-up and redirect: for callbacks and key
     /// servers. It has limits for connecting and for pauses, but none for its whole time.
-    /// [`fault_of`] describes its errors without the URL.
+    /// `fault_of` describes its errors without the URL.
     ///
     /// # Errors
     /// The URL is not HTTP(S), or its host is a private address.
@@ -159,7 +162,7 @@ impl Sources {
     ///
     /// # Errors
     /// As [`Self::get`].
-    pub async fn get_with_progress(
+    pub(crate) async fn get_with_progress(
         &self,
         object: &ObjectPath,
         to: &Path,

@@ -5,10 +5,7 @@ use std::{fmt::Write as _, ops::Range};
 use media_model::{Fault, FaultKind};
 use reqwest::Url;
 
-use super::{
-    manifest::{Addressing, Part, Representation},
-    xml::Element,
-};
+use super::xml::Element;
 use crate::sources::segments::damaged;
 
 /// Two days in segments of a second.
@@ -20,6 +17,42 @@ const URIS_BYTES_MAX: usize = 32 << 20;
 const DIGITS_MAX: usize = 32;
 /// A period may outlast its video by less than this, because its duration is rounded up.
 const OVERHANG_S_MAX: f64 = 1.0;
+
+/// Where the segments of a representation are.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Representation {
+    /// What its URIs are relative to.
+    pub base: Url,
+    /// Its initialization segment.
+    pub init: Option<Part>,
+    /// Its media segments.
+    pub addressing: Addressing,
+    /// The time in its segments at which the period begins, in seconds.
+    pub offset: f64,
+}
+
+/// How media segments are found.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Addressing {
+    /// The manifest names them.
+    Listed {
+        /// At least one, each with its start in seconds.
+        media: Vec<(f64, Part)>,
+        /// Whether the last may not exist, because it follows from the period's duration alone.
+        is_count_estimated: bool,
+    },
+    /// These bytes of the file at the base URL are an index of them.
+    Indexed(Range<u64>),
+}
+
+/// A file, or a part of one.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Part {
+    /// Empty: the base URL.
+    pub uri: String,
+    /// Never empty; `None`: the whole file.
+    pub range: Option<Range<u64>>,
+}
 
 /// A representation, its adaptation set and its period. Each inherits from the next.
 #[derive(Clone, Copy)]

@@ -1,11 +1,12 @@
 //! The best video and audio of a static MPD (ISO/IEC 23009-1 section 5.3). Pure.
 
-use std::ops::Range;
-
 use media_model::{Fault, FaultKind};
 use reqwest::Url;
 
-use super::{addressing::Levels, xml::Element};
+use super::{
+    addressing::{Levels, Representation},
+    xml::Element,
+};
 use crate::sources::{
     omissions::OfferedTracks,
     segments::{damaged, join},
@@ -25,42 +26,6 @@ pub struct Presentation {
     pub audio: Option<Representation>,
     /// What it offers, fetched or not.
     pub offered: OfferedTracks,
-}
-
-/// Where the segments of a representation are.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Representation {
-    /// What its URIs are relative to.
-    pub base: Url,
-    /// Its initialization segment.
-    pub init: Option<Part>,
-    /// Its media segments.
-    pub addressing: Addressing,
-    /// The time in its segments at which the period begins, in seconds.
-    pub offset: f64,
-}
-
-/// How media segments are found.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Addressing {
-    /// The manifest names them.
-    Listed {
-        /// At least one, each with its start in seconds.
-        media: Vec<(f64, Part)>,
-        /// Whether the last may not exist, because it follows from the period's duration alone.
-        is_count_estimated: bool,
-    },
-    /// These bytes of the file at the base URL are an index of them.
-    Indexed(Range<u64>),
-}
-
-/// A file, or a part of one.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Part {
-    /// Empty: the base URL.
-    pub uri: String,
-    /// Never empty; `None`: the whole file.
-    pub range: Option<Range<u64>>,
 }
 
 /// A representation in its adaptation set.

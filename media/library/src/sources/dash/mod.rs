@@ -1,7 +1,7 @@
 //! A static DASH source as one file: the segments of its best video and audio. FFmpeg never sees
 //! the manifest, which could make it read local files.
 
-mod addressing;
+pub(crate) mod addressing;
 pub(crate) mod manifest;
 #[cfg(test)]
 mod tests;
@@ -12,7 +12,10 @@ use media_model::Fault;
 use platform_runtime::spawn;
 use tokio::sync::watch;
 
-use self::manifest::{Addressing, Part, Presentation, Representation, read_manifest};
+use self::{
+    addressing::{Addressing, Part, Representation},
+    manifest::{Presentation, read_manifest},
+};
 use crate::sources::{
     http::Client,
     segments::{

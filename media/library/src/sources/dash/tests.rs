@@ -2,7 +2,10 @@
 
 use media_model::{Fault, FaultKind};
 
-use super::manifest::{Addressing, Presentation, Representation, duration, read_manifest};
+use super::{
+    addressing::{Addressing, Representation},
+    manifest::{Presentation, duration, read_manifest},
+};
 
 fn read(attributes: &str, period: &str) -> Result<Presentation, Fault> {
     let text = format!("<?xml version=\"1.0\"?><MPD {attributes}><Period>{period}</Period></MPD>");

@@ -81,7 +81,7 @@ fn check_scheme(url: &Url) -> Result<(), Fault> {
 
 /// Why a request of [`crate::sources::Sources::request`] failed, without its URL.
 #[must_use]
-pub fn fault_of(error: &reqwest::Error) -> Fault {
+pub(crate) fn fault_of(error: &reqwest::Error) -> Fault {
     let causes = || iter::successors(error.source(), |cause| (*cause).source());
     let unreachable = |message| Fault::new(FaultKind::Unreachable, message);
     let says = |text| causes().any(|cause| cause.to_string().contains(text));
