@@ -1,21 +1,63 @@
-//! The services around chat: push, callbacks, files, SMS, exports and logins by OIDC.
+//! The start of chat, and the services around it: push, callbacks, files, SMS, exports and logins
+//! by OIDC.
 
 use std::sync::Arc;
 
 use anyhow::Context as _;
 use applications::SealingSecret;
 use cluster_admin::EraseFiles;
-use cluster_http::rest::Endpoints;
-use cluster_log::LogClient;
-use cluster_mesh::Mesh;
-use cluster_store::Store;
-use im_server::{Chat, ServiceContext, oidc::OidcLogins};
+use cluster_http::{
+    ApiState,
+    part::{Part, Routes, Stage},
+    rest::Endpoints,
+};
+use cluster_raft::Role;
+use im_core::open_rooms::OpenRooms;
+use im_server::{Chat, Mint, ServiceContext, oidc::OidcLogins};
 use live_origin::registry::BackEnd;
-use platform_auth::{Keys, Reloadable};
+use platform_auth::Reloadable;
+use platform_runtime::spawn;
 
-use crate::config::Config;
+use crate::{base::Base, config::Config};
 
-/// All six. Cheap to clone.
+/// Starts chat, and the tasks between it and the cluster.
+pub(crate) fn start(
+    Base { config, cluster, log, index, .. }: &Base,
+    api: &ApiState,
+    calls: OpenRooms,
+) -> Chat {
+    let config = im_server::Config {
+        sign_up: config.chat.sign_up || config.dev,
+        live_in_calls: !config.chat.live_in_calls_disabled,
+        live_in_calls_open: config.chat.live_in_calls_open,
+        calls_in_conversations: !config.chat.calls_disabled && config.room.auto_create,
+        findable_by_default: config.chat.findable_by_default.or_else(|| config.dev.then_some(true)),
+        oidc_session: config.chat.oidc.session(),
+        oidc_unchecked_session: config.chat.oidc.unchecked_session(),
+        node: log.node(),
+        calls,
+        offline_after: config.timeouts.offline(),
+        limits: limits(config),
+        ..im_server::Config::new(config.chat_secrets().current)
+    };
+    let (mesh, cluster) = (cluster.mesh(), cluster.clone());
+    let voters = move || {
+        let nodes = cluster.status().nodes.into_iter();
+        nodes.filter(|(_, (_, role))| *role == Role::Voter).map(|(node, _)| node).collect()
+    };
+    let (requests, events) = im_server::log::connect(log, &mesh, index.clone(), voters);
+    im_server::log::run_removals(log);
+    im_server::log::end_live_chats_with_rooms(log, config.live_in_calls);
+    let chat = Chat::new(api, config, requests, Mint::system());
+    spawn::task(chat.clone().run(events));
+    chat
+}
+
+pub(crate) fn limits(config: &Config) -> im_server::Limits {
+    config.chat.limits.over(im_server::Limits::default())
+}
+
+/// The six services around chat. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct ChatServices {
     context: ServiceContext,
@@ -28,19 +70,13 @@ pub(crate) struct ChatServices {
 }
 
 impl ChatServices {
-    pub(crate) fn start(
-        config: &Config,
-        keys: &Keys,
-        mesh: Mesh,
-        log: &LogClient,
-        store: &Store,
-        chat: &Chat,
-    ) -> anyhow::Result<Self> {
+    pub(crate) fn start(base: &Base, chat: &Chat) -> anyhow::Result<Self> {
+        let Base { config, cluster, log, shared, store, .. } = base;
         let context = ServiceContext {
             log: log.clone(),
-            mesh,
+            mesh: cluster.mesh(),
             chat: chat.clone(),
-            keys: keys.clone(),
+            keys: shared.keys.clone(),
             secrets: Reloadable::new(config.chat_secrets()),
             data: config.data.clone(),
             is_dev: config.dev,
@@ -55,10 +91,12 @@ impl ChatServices {
             Box::new(move |rows, user| phones.personal_data(rows, user)),
         ];
 
+        let worker = live_service::worker(&config.egress.worker);
         Ok(Self {
             callbacks: im_notify::callbacks::Callbacks::start(&config.callbacks, &context)?,
             push: im_notify::push::Push::start(&config.push, &context)?,
-            files: crate::files::start(config, &context, store).context("starting file storage")?,
+            files: im_server::files::Files::start(&config.files, &context, store, worker)
+                .context("starting file storage")?,
             sms,
             exporter: im_server::export::Exporter::start(&context, store, sections),
             oidc: OidcLogins::start(&config.chat.oidc, chat, config.lasting_chat_secrets())?,
@@ -77,15 +115,8 @@ impl ChatServices {
         Ok(config.sms.check()?)
     }
 
-    pub(crate) fn endpoints(&self) -> Endpoints<()> {
-        let others = [
-            self.push.endpoints(),
-            self.files.endpoints(),
-            self.sms.endpoints(),
-            self.exporter.endpoints(),
-            self.oidc.endpoints(),
-        ];
-        others.into_iter().fold(self.callbacks.endpoints(), Endpoints::merge)
+    pub(crate) const fn chat(&self) -> &Chat {
+        &self.context.chat
     }
 
     pub(crate) fn stream_back_end(&self) -> Arc<dyn BackEnd> {
@@ -107,8 +138,23 @@ impl ChatServices {
         self.oidc.set_secrets(config.lasting_chat_secrets());
         self.sms.set_kept_secrets(config.keyring.kept_secrets(SealingSecret::Sms));
     }
+}
 
-    pub(crate) fn reload(&self, config: &Config) {
+impl Part for ChatServices {
+    type Settings = Config;
+
+    fn routes(&self) -> Routes {
+        let others = [
+            self.push.endpoints(),
+            self.files.endpoints(),
+            self.sms.endpoints(),
+            self.exporter.endpoints(),
+            self.oidc.endpoints(),
+        ];
+        Routes::rest(others.into_iter().fold(self.callbacks.endpoints(), Endpoints::merge))
+    }
+
+    fn reload(&self, config: Config) {
         self.callbacks.reload(&config.callbacks);
         self.push.reload(&config.push);
         self.files.reload(&config.files);
@@ -116,7 +162,10 @@ impl ChatServices {
         self.oidc.reload(&config.chat.oidc);
     }
 
-    pub(crate) async fn stop(&self) {
+    async fn stop(&self, stage: Stage) {
+        if stage != Stage::Deliveries {
+            return;
+        }
         tokio::join!(
             self.callbacks.stop(),
             self.push.stop(),

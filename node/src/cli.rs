@@ -12,7 +12,7 @@ use clap::{Args, Subcommand};
 use cluster_admin::{
     AddNodeRequest, Client,
     backup::{self, Encoder, Identities, Restoration},
-    commands, say, storage_commands,
+    commands, say,
 };
 use cluster_http::Clock;
 use proto::id::NodeId;
@@ -403,10 +403,10 @@ impl Cluster {
             Self::Remove { target, node, force } => {
                 commands::remove(&target.client()?, *node, *force).await
             }
-            Self::Storage(target) => storage_commands::storage(&target.client()?).await,
+            Self::Storage(target) => commands::storage::storage(&target.client()?).await,
             Self::Scrub(target) => cluster_admin::scrub(&target.client()?).await,
             Self::Compact(target) => cluster_admin::compact(&target.client()?).await,
-            Self::TakeOver(target) => storage_commands::take_over(&target.client()?).await,
+            Self::TakeOver(target) => commands::storage::take_over(&target.client()?).await,
             Self::ResetTime(target) => cluster_admin::reset_time(&target.client()?).await,
             Self::RotateSeed { target, discard_keys } => {
                 crate::customers::rotate_seed(target, *discard_keys).await

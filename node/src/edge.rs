@@ -1,11 +1,11 @@
 //! The process of an edge: its start, its drain and its stop. It opens no data folder and no mesh.
 
-use std::{net::SocketAddr, time::Duration};
+use std::{net::SocketAddr, sync::Arc, time::Duration};
 
 use anyhow::Context as _;
-use cluster_http::{Clock, Error};
+use cluster_http::{Clock, Error, part::Routes, rate_limit::RequestLimiter};
 use cluster_tls::Tls;
-use gateway::{EdgeGateway, EdgeHealth};
+use gateway::EdgeHealth;
 use live_origin::{
     Hls, StreamRegistry,
     edge::Uplink,
@@ -14,7 +14,7 @@ use live_origin::{
     rtmp::RtmpServer,
     supervisor::TranscoderPool,
 };
-use live_service::edges::start_playback;
+use live_service::{EdgeHost, edges::start_playback};
 use platform_runtime::spawn;
 use proto::error::{ErrorCode, NodeError};
 use tokio::{
@@ -52,11 +52,12 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
         media::start_shards(&config, &addresses)?;
     let playback = start_playback(&registry, mixer.as_deref(), live.transcoders, &shards, events);
 
-    let mut http = config.http_settings();
+    let http = config.http_settings();
     let tls = Tls::from_files(crate::tls::settings(&config)?).await?;
     let (_no_other_nodes, routes) = watch::channel(Vec::new());
-    let _turn =
-        turn::start(&config, &addresses, routes, tcp, Clock::system(), &tls, &mut http).await?;
+    let (_turn, ice) =
+        turn::start(&config, &addresses, routes, tcp, Clock::system(), &tls, http.handoff.clone())
+            .await?;
 
     let rtmp = RtmpServer::new(registry.clone(), live.rtmp_per_address);
     crate::live::listeners::start_rtmps(&config, &tls, &rtmp).await?;
@@ -70,8 +71,10 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let routes = live_origin::http::router(registry.clone(), hls.clone())
         .merge(uplink.router())
         .merge(telemetry::edge_metrics(shards.clone(), registry.clone())?);
-    let gateway = EdgeGateway::new(http, playback, health(uplink.clone(), registry));
-    let mut server = spawn::task(gateway.serve(http_listener, routes, hls.files()));
+    let (limiter, health) = (RequestLimiter::new(http.limits), health(uplink.clone(), registry));
+    let whep = EdgeHost { playback, limiter, ice, health: Arc::clone(&health) }.routes();
+    let routes = Routes { files: Some(hls.files()), ..whep }.with_protocol(routes, &[]);
+    let mut server = spawn::task(gateway::serve_edge(&http, routes, health, http_listener));
 
     tracing::info!(http = %config.http(), ?addresses, "serving as an edge");
     for warning in config.warnings() {
@@ -102,7 +105,7 @@ async fn listen(address: SocketAddr) -> anyhow::Result<TcpListener> {
 }
 
 fn health(uplink: Uplink, registry: StreamRegistry) -> EdgeHealth {
-    Box::new(move || {
+    Arc::new(move || {
         if uplink.is_draining() {
             return Err(Error::Draining);
         }

@@ -3,23 +3,30 @@
 //! This crate composes: it reads the configuration, and starts and stops the services of other
 //! crates. It drives its own runtime, so that the binary above it is linked and not compiled again.
 //!
-//! Codemap: `config` and `limits` settings; `wiring` start and stop; `log` the replicated log below
-//! its typed client; `live` the setup of live streams; `library` that of the media library; `cli`
-//! the operator's commands; `telemetry` logs and metrics; `token` access tokens on the command
-//! line; `turn` the setup of TURN; `clock`; `invite` links into a call; `systemd` its
-//! notifications; `tls` certificates; `reload`; `media` the start of the media threads; `addresses`
-//! those that it advertises, and `public_address` the one found by STUN; `preflight` the checks
-//! before a start; `operator` the command that adds one; `edge` the process of an edge;
-//! `signals` those that stop the program, and `failure` what else does; `models` the command that
-//! installs engines; `host` what surrounds a node; `upkeep` the files that its scrub reads;
-//! `book` the manual; `slides` the store of whiteboards; [`in_process`] a node for tests;
+//! Codemap: `config` and `limits` settings; `wiring` start and stop, on the `base` that `boot`
+//! starts, and with the list of `parts`; `calls`, `chat`, `streams`, `phone`, `accounts`, `admin`
+//! and `http` the start of each; `settings` and `secrets` what several of them hold; `log` the
+//! replicated log below its typed client; `live` the setup of live streams; `library` that of the
+//! media library; `cli` the operator's commands; `telemetry` logs and metrics; `token` access
+//! tokens on the command line; `turn` the setup of TURN; `clock`; `invite` links into a call;
+//! `systemd` its notifications; `tls` certificates; `reload`; `media` the start of the media
+//! threads; `addresses` those that it advertises, and `public_address` the one found by STUN;
+//! `preflight` the checks before a start; `operator` the command that adds one; `edge` the process
+//! of an edge; `signals` those that stop the program, and `failure` what else does; `models` the
+//! command that installs engines; `host` what surrounds a node; `upkeep` the files that its scrub
+//! reads; `book` the manual; `slides` the store of whiteboards; [`in_process`] a node for tests;
 //! `startup` what a node waits for before it is ready; `reference` the tests that generate pages of
 //! the manual; `init` the first configuration; `check` that command; `customers` the commands for
 //! keys and applications; `floor` the wait of a node whose data is from an older release.
 
+mod accounts;
 mod addresses;
+mod admin;
+mod base;
 mod book;
-mod chat_services;
+mod boot;
+mod calls;
+mod chat;
 mod check;
 mod cli;
 mod clock;
@@ -28,9 +35,9 @@ mod customers;
 mod defects;
 mod edge;
 mod failure;
-mod files;
 mod floor;
 mod host;
+mod http;
 pub mod in_process;
 mod init;
 mod invite;
@@ -41,6 +48,7 @@ mod log;
 mod media;
 mod models;
 mod operator;
+mod parts;
 mod phone;
 mod preflight;
 mod public_address;
@@ -48,10 +56,13 @@ mod public_address;
 mod reference;
 mod reload;
 mod search_index;
+mod secrets;
+mod settings;
 mod setup_link;
 mod signals;
 mod slides;
 mod startup;
+mod streams;
 mod systemd;
 mod telemetry;
 mod titles;

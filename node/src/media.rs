@@ -5,21 +5,19 @@ use std::{
     sync::Arc,
 };
 
-use cluster_log::LogClient;
 use cluster_raft::ClusterHandle;
-use cluster_store::Store;
+use im_core::open_rooms::OpenRooms;
 use live_service::LiveService;
 use platform_runtime::spawn;
 use proto::{id::ShardId, unit::Bitrate};
-use rooms_control::{NodeGauges, RelayChannels};
-use rooms_webhooks::Webhooks;
+use rooms_control::{IngressRequest, NodeGauges, RelayChannels, TapRequest};
 use sfu_shard::api::{ShardCommand, ShardConfig};
 use tokio::{
     sync::{mpsc, watch},
     task::JoinHandle,
 };
 
-use crate::{config::Config, phone::RoomLinks, reload::SharedSettings};
+use crate::{base::Base, config::Config};
 
 /// Requests of the gateway that may wait for the control loop.
 const REQUESTS_MAX: usize = 16_384;
@@ -37,22 +35,23 @@ pub(crate) struct Media {
     pub(crate) live: Arc<LiveService>,
     pub(crate) control: JoinHandle<()>,
     pub(crate) requests: rooms_signal::node_api::Requests,
-    pub(crate) calls: rooms_signal::open_rooms::OpenRooms,
+    pub(crate) open_rooms: OpenRooms,
     pub(crate) gauges: watch::Receiver<NodeGauges>,
     pub(crate) stop_sessions: watch::Sender<bool>,
     pub(crate) phone_links: RoomLinks,
 }
 
+/// How the telephone reaches the media of rooms.
+#[derive(Clone)]
+pub(crate) struct RoomLinks {
+    pub(crate) taps: mpsc::Sender<TapRequest>,
+    pub(crate) sessions: mpsc::Sender<IngressRequest>,
+    pub(crate) addresses: Vec<IpAddr>,
+}
+
 impl Media {
-    pub(crate) async fn start(
-        config: &Config,
-        addresses: &[IpAddr],
-        cluster: &ClusterHandle,
-        log: &LogClient,
-        store: &Store,
-        shared: &SharedSettings,
-        webhooks: &Webhooks,
-    ) -> anyhow::Result<Self> {
+    pub(crate) async fn start(base: &Base) -> anyhow::Result<Self> {
+        let Base { config, addresses, cluster, log, store, shared, webhooks, .. } = base;
         let sfu_shard::Shards { handles: shards, events, threads, tcp_handoff: tcp, .. } =
             start_shards(config, addresses)?;
         let (gauges_out, gauges) = watch::channel(NodeGauges::default());
@@ -60,12 +59,10 @@ impl Media {
         let (sessions, ingress_requests) = mpsc::channel(WORKER_REQUESTS_MAX);
         let own = crate::addresses::of_this_node(config, addresses);
         let phone_links = RoomLinks {
-            shards: shards.clone(),
             taps: taps.clone(),
             sessions: sessions.clone(),
             // Unlike ICE, SIP names one address, and a cluster's domain may lead to another node.
-            addresses: if config.cluster.names_others() { own.clone() } else { addresses.to_vec() },
-            mesh: cluster.mesh(),
+            addresses: if config.cluster.names_others() { own.clone() } else { addresses.clone() },
         };
         let parts = live_service::Parts {
             rtmp: crate::live::listeners::open_rtmp(config).await?,
@@ -85,7 +82,7 @@ impl Media {
             LiveService::start(crate::live::settings(config)?, parts).await?;
         let (stop_sessions, stop) = watch::channel(false);
         let (requests, queued) = mpsc::channel(REQUESTS_MAX);
-        let calls = rooms_signal::open_rooms::OpenRooms::default();
+        let open_rooms = OpenRooms::default();
         let relay =
             RelayChannels::connect(&cluster.mesh(), &shards, &own, &config.rtc.relay_addresses);
         let routes = relay.media_addresses();
@@ -95,7 +92,7 @@ impl Media {
             shard_events,
             requests: queued,
             webhooks: webhooks.clone(),
-            calls: calls.clone(),
+            calls: Arc::new(open_rooms.clone()),
             room_policy: shared.rooms.clone(),
             media_addresses: describe_ports(config, addresses),
             node_lost_s: config.timeouts.node_lost_s,
@@ -114,7 +111,7 @@ impl Media {
             live: Arc::new(live),
             control,
             requests,
-            calls,
+            open_rooms,
             gauges,
             stop_sessions,
             phone_links,

@@ -1,54 +1,34 @@
 //! The start of the telephone.
 
-use std::net::IpAddr;
+use std::sync::Arc;
 
 use anyhow::Context as _;
-use cluster_mesh::Mesh;
 use cluster_tls::Tls;
-use gateway::Gateway;
-use phone_service::{Authorities, PhoneParts, PhoneService, Prompts, SipConfig};
-use rooms_control::{IngressRequest, TapRequest};
-use sfu_shard::ShardHandle;
-use tokio::sync::mpsc;
+use live_service::routes::LiveApi;
+use phone_service::{Authorities, PhoneParts, PhoneService, Prompts, SipConfig, Telephone};
+use platform_auth::Reloadable;
+use rooms_routes::RoomsApi;
 
-use crate::{config::Config, reload::SharedSettings};
+use crate::{
+    base::Base,
+    media::{Media, RoomLinks},
+};
 
-/// How the telephone reaches the rooms and their media.
-pub(crate) struct RoomLinks {
-    pub(crate) shards: Vec<ShardHandle>,
-    pub(crate) taps: mpsc::Sender<TapRequest>,
-    pub(crate) sessions: mpsc::Sender<IngressRequest>,
-    pub(crate) addresses: Vec<IpAddr>,
-    pub(crate) mesh: Mesh,
-}
-
-/// Starts the telephone if `[sip]` is there, and lets the gateway serve its API. A node without one
-/// serves the list of calls too.
+/// Starts the telephone if `[sip]` is there.
 ///
 /// # Errors
 /// The worker is missing, or a port is taken.
 pub(crate) async fn start(
-    config: &Config,
-    shared: &SharedSettings,
+    Base { config, cluster, shared, .. }: &Base,
+    media: &Media,
     tls: &Tls,
-    links: RoomLinks,
-    gateway: Gateway,
-) -> anyhow::Result<(Gateway, Option<PhoneService>)> {
+    rooms: &RoomsApi,
+    live: &LiveApi,
+) -> anyhow::Result<Telephone> {
     phone_service::zero_metrics();
-    let phone = start_service(config, shared, tls, links, &gateway).await?;
-    let endpoints = phone_service::endpoints(gateway.state().rooms_api.clone(), phone.clone());
-    Ok((gateway.with_endpoints(endpoints), phone))
-}
-
-async fn start_service(
-    config: &Config,
-    shared: &SharedSettings,
-    tls: &Tls,
-    links: RoomLinks,
-    gateway: &Gateway,
-) -> anyhow::Result<Option<PhoneService>> {
+    let egresses = Arc::new(live.clone());
     if !config.sip.is_enabled() {
-        return Ok(None);
+        return Ok(Telephone::new(rooms.clone(), egresses, None));
     }
     let worker = live_service::worker(&config.egress.worker)
         .context("[sip] needs the program stoa-mixer, beside stoa or as egress.worker")?;
@@ -58,18 +38,16 @@ async fn start_service(
     let authorities = authorities.context("sip.ca_file")?;
     let listen = config.sip_address();
 
-    let RoomLinks { shards, taps, sessions, addresses, mesh } = links;
+    let RoomLinks { taps, sessions, addresses } = media.phone_links.clone();
     let parts = PhoneParts {
-        api: gateway.state().rooms_api.clone(),
-        rooms: gateway.state().rooms.clone(),
-        room_policy: shared.rooms.clone(),
-        reloaded: shared.sip.clone(),
+        api: rooms.clone(),
+        egresses: egresses.clone(),
+        reloaded: Reloadable::new(config.sip.clone()),
         kept_secrets: shared.sip_secrets.clone(),
-        mesh,
-        shards,
+        mesh: cluster.mesh(),
+        shards: media.shards.clone(),
         taps,
         sessions,
-        back_end_rpcs: gateway.state().back_end_rpcs(),
         worker,
         prompts,
         authorities,
@@ -83,13 +61,5 @@ async fn start_service(
         PhoneService::start(SipConfig { private_networks, ..config.sip.clone() }, parts).await;
     let phone =
         phone.with_context(|| format!("listening on {listen} (sip.port), or on sip.tls_port"))?;
-    gateway.state().set_phone(phone.clone());
-    Ok(Some(phone))
-}
-
-/// Hangs up the calls that have outlasted the drain.
-pub(crate) async fn stop(phone: Option<PhoneService>) {
-    if let Some(phone) = phone {
-        phone.stop().await;
-    }
+    Ok(Telephone::new(rooms.clone(), egresses, Some(phone)))
 }

@@ -3,16 +3,18 @@
 use std::{io, path::PathBuf};
 
 use anyhow::Context as _;
+use cluster_http::part::{Part, Stage};
 use cluster_log::LogClient;
 use im_search::{ERASE_WITHIN, Host, Index, Indexer, Settings};
 use im_server::Mint;
+use parking_lot::Mutex;
 use platform_runtime::spawn;
 use proto::store::View;
 
 use crate::config::Config;
 
 /// The thread that keeps the index, unless that is switched off.
-pub(crate) struct SearchIndexer(Option<Indexer>);
+pub(crate) struct SearchIndexer(Mutex<Option<Indexer>>);
 
 impl SearchIndexer {
     pub(crate) fn start(config: &Config, log: &LogClient, index: &Index) -> anyhow::Result<Self> {
@@ -24,7 +26,7 @@ impl SearchIndexer {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => {
                     Err(error).with_context(|| format!("deleting {}", dir.display()))
                 }
-                Ok(()) | Err(_) => Ok(Self(None)),
+                Ok(()) | Err(_) => Ok(Self(Mutex::default())),
             };
         }
 
@@ -32,11 +34,16 @@ impl SearchIndexer {
         let settings = Settings { dir, salt, erase_within: ERASE_WITHIN };
         let host = NodeHost { log: log.clone(), disk: crate::log::directory(&config.data) };
         let indexer = index.start(settings, host).context("starting the search index")?;
-        Ok(Self(Some(indexer)))
+        Ok(Self(Mutex::new(Some(indexer))))
     }
+}
 
-    pub(crate) async fn stop(self) {
-        if let Some(indexer) = self.0 {
+impl Part for SearchIndexer {
+    type Settings = ();
+
+    async fn stop(&self, stage: Stage) {
+        let indexer = self.0.lock().take_if(|_| stage == Stage::Flush);
+        if let Some(indexer) = indexer {
             // Without its last changes, the index catches up at the next start.
             let _panicked = spawn::blocking(|| indexer.stop()).await;
         }

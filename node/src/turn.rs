@@ -2,17 +2,32 @@
 
 use std::{net::IpAddr, sync::Arc};
 
-use cluster_http::{Clock, handoff::Transport};
+use cluster_http::{
+    Clock,
+    handoff::{Handoff, Transport},
+};
 use cluster_tls::Tls;
-use gateway::{IceServer, config::TurnIssuer};
 use proto::time::LogTime;
+use rooms_routes::{IceServer, IceServers, TurnIssuer};
 use sfu_shard::TcpHandoff;
 use sfu_turn::{Host, Http, Https, Turn, protocol::Route};
 use tokio::sync::watch;
 
-use crate::config::Config;
+use crate::{base::Base, config::Config, media::Media};
 
-/// Opens the configured ports, and connects them to the gateway through `gateway`.
+/// As [`start`], for a node.
+pub(crate) async fn start_on_node(
+    base: &Base,
+    media: &Media,
+    tls: &Tls,
+    http: &Handoff,
+) -> anyhow::Result<(Option<Turn>, IceServers)> {
+    let (routes, tcp) = (media.routes.clone(), media.tcp.clone());
+    start(&base.config, &base.addresses, routes, tcp, base.clock(), tls, http.clone()).await
+}
+
+/// Opens the configured ports, and connects them to the gateway through `http`. Also returns all
+/// servers that clients are told of.
 ///
 /// # Errors
 /// A port cannot be bound.
@@ -23,18 +38,23 @@ pub(crate) async fn start(
     ice_tcp: TcpHandoff,
     clock: Clock,
     tls: &Tls,
-    gateway: &mut gateway::Config,
-) -> anyhow::Result<Option<Turn>> {
+    http: Handoff,
+) -> anyhow::Result<(Option<Turn>, IceServers)> {
+    let listed = config.rtc.ice_servers.iter().map(|server| IceServer {
+        urls: server.urls.clone(),
+        username: server.username.clone(),
+        credential: server.credential.clone(),
+    });
+    let mut ice = IceServers { listed: listed.collect(), turn: None };
     let https = (config.tls.is_enabled() && config.tls.port != 0).then(|| Https {
         address: (config.tls_bind(), config.tls.port).into(),
         send_timeout: config.timeouts.write(),
     });
     if !config.turn.is_enabled() && https.is_none() {
-        return Ok(None);
+        return Ok((None, ice));
     }
     let bound: Vec<_> = (0..config.shards()).map(|shard| config.udp(shard)).collect();
     let tls = tls.clone();
-    let http = gateway.handoff.clone();
     // An edge has no API keys, and its credentials are for itself alone.
     let shared = config.keyring.turn_secrets().into_iter().find(|_| !config.keys.is_empty());
     let secret = shared.map_or_else(|| rand::random::<[u8; 32]>().to_vec(), String::into_bytes);
@@ -56,9 +76,9 @@ pub(crate) async fn start(
     };
     let turn = Turn::start(config.turn.clone(), host).await?;
     if config.turn.is_enabled() {
-        gateway.turn = Some(Arc::new(Issuer(turn.issuer())));
+        ice.turn = Some(Arc::new(Issuer(turn.issuer())));
     }
-    Ok(Some(turn))
+    Ok((Some(turn), ice))
 }
 
 #[derive(Debug)]

@@ -11,17 +11,11 @@ use im_search::Index;
 use media_sandbox::engines::{Engine, Engines};
 use platform_runtime::spawn;
 
-use crate::{chat_services::ChatServices, config::Config, reload::SharedSettings};
+use crate::{base::Base, chat::ChatServices};
 
-pub(crate) fn settings(
-    config: &Config,
-    join: &JoinService,
-    tls: &Tls,
-    shared: &SharedSettings,
-    index: Index,
-    services: &ChatServices,
-) -> UpkeepSettings {
-    let search = SearchFiles { index, folder: crate::search_index::folder(config) };
+pub(crate) fn settings(base: &Base, tls: &Tls, services: &ChatServices) -> UpkeepSettings {
+    let Base { config, join, shared, index, .. } = base;
+    let search = SearchFiles { index: index.clone(), folder: crate::search_index::folder(config) };
     let days = config.storage.scrub_days;
     UpkeepSettings {
         data: config.data.clone(),

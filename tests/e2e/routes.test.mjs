@@ -73,12 +73,19 @@ async function routes() {
 
 /** The server API has one route, and finds its methods by `match`. */
 function twirpRoutes() {
-  const folder = join(ROOT, "node/gateway/src/livekit/twirp");
-  const sources = { RoomService: "room.rs", Egress: "egress/mod.rs", Ingress: "ingress/mod.rs", AgentDispatchService: "agent_dispatch.rs", SIP: "sip.rs" };
-  const dispatches = (file) => file.endsWith(".rs") && readFileSync(join(folder, file), "utf8").includes("match method {");
-  assert.deepEqual(readdirSync(folder, { recursive: true }).filter(dispatches).sort(), Object.values(sources).sort());
+  const sources = {
+    RoomService: "rooms/routes/src/server_api/room.rs",
+    AgentDispatchService: "rooms/routes/src/server_api/agent_dispatch.rs",
+    Egress: "live/service/src/server_api/egress/mod.rs",
+    Ingress: "live/service/src/server_api/ingress.rs",
+    SIP: "phone/service/src/server_api/methods.rs",
+  };
+  const folders = ["rooms/routes", "live/service", "phone/service"].map((crate) => `${crate}/src/server_api`);
+  const files = folders.flatMap((folder) => readdirSync(join(ROOT, folder), { recursive: true }).map((file) => `${folder}/${file}`));
+  const dispatches = (file) => file.endsWith(".rs") && readFileSync(join(ROOT, file), "utf8").includes("match method {");
+  assert.deepEqual(files.filter(dispatches).sort(), Object.values(sources).sort());
   return Object.entries(sources).flatMap(([service, file]) => {
-    const arms = readFileSync(join(folder, file), "utf8").matchAll(/"([A-Z]\w+)" => \{?\s*self\./g);
+    const arms = readFileSync(join(ROOT, file), "utf8").matchAll(/"([A-Z]\w+)" => \{?\s*self\./g);
     return [...arms].map(([, method]) => `POST /twirp/livekit.${service}/${method}`);
   });
 }

@@ -37,7 +37,6 @@ pub use self::{
     commands::{
         reset_time,
         status::{StatusCommand, Unwell},
-        storage as storage_commands,
         upkeep::{compact, scrub},
     },
     model::{AddNodeRequest, EngineStatus},

@@ -11,5 +11,5 @@ pub fn own_url(scheme: &str, headers: &HeaderMap) -> String {
     let secure = proxied.is_some_and(|scheme| scheme.eq_ignore_ascii_case("https"))
         || text(header::ORIGIN).is_some_and(|origin| origin.starts_with("https://"));
     let suffix = if secure { "s" } else { "" };
-    format!("{scheme}{suffix}://{host}{}", cluster_http::path_prefix::current())
+    format!("{scheme}{suffix}://{host}{}", crate::path_prefix::current())
 }

@@ -8,16 +8,17 @@ use axum::{
     extract::{Request, State},
     http::{HeaderMap, HeaderName, header, request::Parts, uri::Authority},
 };
-use cluster_http::{
-    Clock,
-    client_address::{ClientAddress, address},
-    handoff::Origin,
-};
 use parking_lot::Mutex;
 use platform_auth::Keys;
 use platform_outbound::is_private;
 use platform_runtime::conditions::Condition;
 use tokio::time::Instant;
+
+use crate::{
+    Clock,
+    client_address::{ClientAddress, address},
+    handoff::Origin,
+};
 
 /// A node that works in spite of its proxy must not pay for the finding with each request.
 const REPORTED_EVERY: Duration = Duration::from_secs(1);
@@ -38,7 +39,7 @@ const REPLACES_HOST: &str =
 
 /// The state of [`notice`].
 #[derive(Clone)]
-pub(crate) struct ProxyWatch {
+pub struct ProxyWatch {
     behind_proxy: bool,
     keys: Keys,
     /// The last fault that was reported, and when.
@@ -46,9 +47,10 @@ pub(crate) struct ProxyWatch {
 }
 
 impl ProxyWatch {
-    pub(crate) fn new(config: &crate::Config) -> Self {
-        let keys = config.keys.clone();
-        Self { behind_proxy: config.behind_proxy, keys, reported: Arc::default() }
+    /// Watches the requests that carry a token of these keys.
+    #[must_use]
+    pub fn new(keys: Keys, behind_proxy: bool) -> Self {
+        Self { behind_proxy, keys, reported: Arc::default() }
     }
 
     fn has_token(&self, request: &Request) -> bool {
@@ -61,7 +63,8 @@ impl ProxyWatch {
 }
 
 /// Looks at a request, and passes it on unchanged.
-pub(crate) async fn notice(State(watch): State<ProxyWatch>, request: Request) -> Request {
+#[expect(clippy::unused_async, reason = "it is middleware")]
+pub async fn notice(State(watch): State<ProxyWatch>, request: Request) -> Request {
     // HTTPS and other nodes do not come by the port of the proxy.
     if request.extensions().get::<Origin>().is_none()
         && let Some(fault) =
@@ -80,8 +83,8 @@ pub(crate) async fn notice(State(watch): State<ProxyWatch>, request: Request) ->
 
 /// Headers that tell `stoa check --url` what has arrived of its request: the node's URL, from which
 /// those that it gives out follow, and the proxy's fault.
-pub(crate) fn describe(parts: &Parts, behind_proxy: bool) -> HeaderMap {
-    let url = rooms_routes::own_url("http", &parts.headers);
+pub fn describe(parts: &Parts, behind_proxy: bool) -> HeaderMap {
+    let url = crate::own_url("http", &parts.headers);
     let fault = fault(&parts.headers, address(&parts.extensions), behind_proxy);
     let fault = fault.filter(|_| parts.extensions.get::<Origin>().is_none());
     let values = [("stoa-url", Some(url.as_str())), ("stoa-proxy-fault", fault)];

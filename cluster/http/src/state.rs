@@ -127,11 +127,6 @@ impl ApiState {
         })
     }
 
-    /// Changes the number of sockets, and the rates of joins and REST requests. Open sockets stay.
-    pub fn set_limits(&self, limits: Limits) {
-        self.limiter.limits.set(limits);
-    }
-
     /// Refuses new sessions from now on; existing ones stay until the node ends them.
     pub fn begin_drain(&self) {
         self.0.draining.store(true, Ordering::Relaxed);

@@ -25,7 +25,11 @@ mod titles;
 use std::{fmt, ops::Deref, sync::Arc, time::Duration};
 
 use axum::{Router, extract::FromRef};
-use cluster_http::{ApiState, rate_limit::RequestLimits, rest::Endpoints};
+use cluster_http::{
+    ApiState,
+    part::{Hooks, Part, Routes, Stage},
+    rate_limit::RequestLimits,
+};
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use platform_http::{oidc::Provider, password::Hasher};
@@ -105,14 +109,6 @@ impl OperatorService {
         Ok(service)
     }
 
-    /// Takes who has which role from a new configuration, if that is for the same provider.
-    pub fn reload(&self, config: &OperatorsConfig) {
-        if config.oidc.issuer == self.0.oidc.get().issuer {
-            self.0.oidc.set(config.oidc.clone());
-            self.demote_outdated();
-        }
-    }
-
     /// Writes into the audit log which settings a reload has changed. `by` is who asked for it.
     pub fn record_reload(&self, by: &str, changes: &[String]) {
         self.0.recorder.record_reload(by, changes);
@@ -128,23 +124,38 @@ impl OperatorService {
             earlier.abort();
         }
     }
+}
 
-    /// The REST API of operators, their sessions and the audit log.
-    #[must_use]
-    pub fn endpoints(&self) -> Endpoints<()> {
+impl Part for OperatorService {
+    type Settings = OperatorsConfig;
+
+    fn routes(&self) -> Routes {
         let all = sign_in::endpoints().merge(accounts::endpoints()).merge(audit_log::endpoints());
-        all.merge(first_operator::endpoints()).merge(titles::endpoints()).with_state(self.0.clone())
+        let all = all.merge(first_operator::endpoints()).merge(titles::endpoints());
+        Routes::rest(all.with_state(self.0.clone())).with_hooks(self.clone())
     }
 
-    /// Admits operators to `routes` by their roles, and records what is done there.
-    pub fn guard(&self, routes: Router) -> Router {
-        routes.layer(axum::middleware::from_fn_with_state(self.0.clone(), middleware::handle))
+    /// Takes who has which role from a new configuration, if that is for the same provider.
+    fn reload(&self, config: OperatorsConfig) {
+        if config.oidc.issuer == self.0.oidc.get().issuer {
+            self.0.oidc.set(config.oidc);
+            self.demote_outdated();
+        }
     }
 
     /// Writes the entries of the audit log that wait for their batch.
-    pub async fn stop(&self) {
-        self.replace_demoting(None);
-        self.0.recorder.flush().await;
+    async fn stop(&self, stage: Stage) {
+        if stage == Stage::Flush {
+            self.replace_demoting(None);
+            self.0.recorder.flush().await;
+        }
+    }
+}
+
+impl Hooks for OperatorService {
+    /// Admits operators by their roles, and records what they do.
+    fn guard(&self, routes: Router) -> Router {
+        routes.layer(axum::middleware::from_fn_with_state(self.0.clone(), middleware::handle))
     }
 }
 

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use cluster_http::{ApiState, Authenticator, files::Files, rest::Endpoints};
+use cluster_http::{ApiState, Authenticator, rest::Endpoints};
 use cluster_log::{Demand, LogClient, jobs::Runner};
 use cluster_mesh::Mesh;
 use cluster_store::{Collection, Store};
@@ -24,32 +24,35 @@ use live_origin::{
 use platform_auth::{Keys, Reloadable, stream_keys};
 use platform_runtime::spawn;
 use rooms_control::{IngressRequest, TapRequest};
-use rooms_signal::streams::Origin;
+use rooms_routes::CallState;
 use rooms_webhooks::Webhooks;
 use sfu_shard::{Events, ShardHandle};
 use state_machine::{egress::Egresses, jobs::Job};
 use tokio::{net::TcpListener, sync::mpsc, time::timeout};
 
 use crate::{
-    Settings, application_limits,
-    automatic_outputs::{self, Decision},
+    Settings, application_limits, automatic_outputs,
+    automatic_outputs::Decision,
     buckets::Buckets,
-    control,
-    egress::{self, EgressContext, EgressService, TargetGuard},
+    control, egress,
+    egress::{EgressContext, EgressService, TargetGuard},
     faults, forwarding, ingress,
     inspection::Inspector,
     live_to_rtp::Transcoders,
     node_questions::NodeQuestions,
-    pull::{self, Pulls, timed::TimedPulls},
+    pull,
+    pull::{Pulls, timed::TimedPulls},
+    recording,
     recording::{
-        self, ClusterCatalog, FileReports, Joins, PublicAddress, RecordingApi, RecordingJobs,
+        ClusterCatalog, FileReports, Joins, PublicAddress, RecordingApi, RecordingJobs,
         Thumbnailer, timed::TimedRecordings,
     },
     remote_streams,
     reporter::Reporter,
-    rtmp_sessions::{Admission, RoomLinks, RtmpSessions},
+    rtmp_sessions::{RoomLinks, RtmpSessions},
     sessions::StreamReports,
     start_error::{StartError, doing},
+    stream_api::Origin,
     streams::Streams,
     viewers::DepartureReporter,
     whep::Whep,
@@ -215,7 +218,7 @@ impl LiveService {
     /// Applies the rules of applications and outputs, the events of viewers, the keys of edges, and
     /// what is allowed in private networks. [`Self::set_keys`] comes after it, so that an edge that
     /// is shut out does not get new keys. The other settings need a restart.
-    pub fn reload(&self, settings: Settings) {
+    pub(crate) fn reload(&self, settings: Settings) {
         self.pulls.allow_private_networks(settings.pull_private_networks);
         self.origin.target_guard.allows_private.set(settings.egress_private_networks);
         self.reloadable.set(&settings);
@@ -302,7 +305,7 @@ impl LiveService {
         self.reloadable.play_referers.get().to_vec()
     }
 
-    /// The streams, as the gateway sees them.
+    /// The streams, as their routes see them.
     #[must_use]
     pub fn origin(&self) -> Arc<dyn Origin> {
         self.origin.clone()
@@ -314,34 +317,21 @@ impl LiveService {
         self.has_worker
     }
 
-    /// The endpoints of playback, pulls and recordings.
-    #[must_use]
-    pub fn endpoints(&self) -> Endpoints<()> {
-        self.endpoints.clone()
-    }
-
-    /// The endpoints that look into streams, disconnect and ban.
-    #[must_use]
-    pub fn control_endpoints(&self, api: &ApiState) -> Endpoints<()> {
-        control::endpoints(api, &self.registry, &self.inspector)
-            .merge(self.inspector.endpoints(api))
+    /// The endpoints of playback, pulls and recordings, and those that look into streams,
+    /// disconnect and ban.
+    pub(crate) fn endpoints(&self, api: &ApiState) -> Endpoints<()> {
+        let control = control::endpoints(api, &self.registry, &self.inspector);
+        self.endpoints.clone().merge(control).merge(self.inspector.endpoints(api))
     }
 
     /// Starts serving the participants who push and play by RTMP, and returns their endpoints.
-    #[must_use]
-    pub fn start_rtmp_sessions(&self, api: &ApiState, admission: Admission) -> Endpoints<()> {
-        RtmpSessions::start(api, self.room_links.clone(), &self.registry).endpoints(admission)
-    }
-
-    /// Frequently requested HLS files, for the gateway's fast path.
-    #[must_use]
-    pub fn files(&self) -> Files {
-        self.hls.files()
+    pub(crate) fn start_rtmp_sessions(&self, calls: CallState) -> Endpoints<()> {
+        RtmpSessions::start(&calls, self.room_links.clone(), &self.registry).endpoints(calls)
     }
 
     /// Releases egresses and jobs to other nodes, then finishes and reports the recordings. The log
     /// and the webhooks must still run.
-    pub async fn stop(&self) {
+    pub(crate) async fn stop(&self) {
         let released = async {
             let runners = join_all(self.runners.iter().map(Runner::stop));
             tokio::join!(

@@ -1,4 +1,4 @@
-//! The gateway's interface to the node's live streams.
+//! The interface by which handlers reach the live streams of a node or an edge.
 
 use std::{fmt, net::IpAddr, time::Duration};
 
@@ -10,9 +10,8 @@ use proto::{
     id::{NodeId, StreamName},
     link_keys::LinkMaker,
 };
+use rooms_signal::node_api::{NodeError, ViewerMessage};
 use tokio::sync::mpsc;
-
-use crate::node_api::{NodeError, ViewerMessage};
 
 /// The playback of streams over WebRTC, on a node or on an edge.
 pub trait Playback: fmt::Debug + Send + Sync {

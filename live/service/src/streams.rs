@@ -9,16 +9,16 @@ use proto::{
     id::{NodeId, StreamName},
     link_keys::LinkMaker,
 };
-use rooms_signal::{
-    node_api::{NodeError, ViewerMessage},
-    streams::{AdmittedViewer, BucketFolder, Origin, Playback, Signatures, Stream, StreamClient},
-};
+use rooms_signal::node_api::{NodeError, ViewerMessage};
 use tokio::sync::mpsc;
 
 use crate::{
     buckets::Buckets,
     egress::TargetGuard,
     pull::Pulls,
+    stream_api::{
+        AdmittedViewer, BucketFolder, Origin, Playback, Signatures, Stream, StreamClient,
+    },
     whep::{Whep, refusal_of, visit},
 };
 

@@ -95,7 +95,7 @@ const GROUPS: ChatKind = ChatKind { name: "groups", following: groups_after, del
 const ACCOUNTS: ChatKind = ChatKind { name: "accounts", following: accounts_after, delete: erase };
 
 /// Runs the jobs of deleted applications on this node.
-pub fn run_deletions(log: &LogClient, recordings: Recordings) {
+pub(crate) fn run_deletions(log: &LogClient, recordings: Recordings) {
     Runner::start(log, Arc::new(Deleter { recordings, turn: Semaphore::new(1) }));
 }
 

@@ -5,12 +5,12 @@
 //! `platform-auth` confines keys, `cluster-http` has each caller's `Reach`, and `state-machine`
 //! the limits.
 //!
-//! Codemap: `config` the section; `files` how the files meet the cluster's keys; `vault` the master
-//! key; `kept` the secrets that outlast their configuration; `keyring` what a node signs with;
-//! `registrar` keeps all that in step, and `warnings` tells of it; `adoption` whether a prefix is
-//! in use; `deletion` the job that removes an application's data; `webhook_urls` its addresses;
-//! `reporter` submits usage, with the `time_meter` of what runs here and the `storage_meter`;
-//! `routes`; `usage_query` and `usage_report` for `/v1/usage`.
+//! Codemap: `part` its interface to the node; `config` the section; `files` how the files meet the
+//! cluster's keys; `vault` the master key; `kept` the secrets that outlast their configuration;
+//! `keyring` what a node signs with; `registrar` keeps all that in step, and `warnings` tells of
+//! it; `adoption` whether a prefix is in use; `deletion` the job that removes an application's
+//! data; `webhook_urls` its addresses; `reporter` submits usage, with the `time_meter` of what runs
+//! here and the `storage_meter`; `routes`; `usage_query` and `usage_report` for `/v1/usage`.
 
 mod adoption;
 mod config;
@@ -18,6 +18,7 @@ mod deletion;
 mod files;
 mod kept;
 mod keyring;
+mod part;
 mod registrar;
 mod reporter;
 mod routes;
@@ -31,12 +32,10 @@ mod webhook_urls;
 
 pub use self::{
     config::{ApplicationConfig, ApplicationSections, ConfigError, check, key_owners},
-    deletion::run_deletions,
     files::KeyFiles,
     kept::{KeptSetting, SealingSecret},
     keyring::{ConfiguredKeys, Keyring, LinkPurpose},
+    part::ApplicationsPart,
     registrar::{KeyringFollower, Registrar},
-    reporter::UsageReporter,
-    routes::endpoints,
     webhook_urls::WebhookUrl,
 };

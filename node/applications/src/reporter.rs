@@ -20,7 +20,7 @@ const FLUSH_WITHIN: Duration = Duration::from_secs(1);
 const ENTRIES_MAX: usize = 256;
 
 /// The tasks that measure and report usage.
-pub struct UsageReporter {
+pub(crate) struct UsageReporter {
     stop: CancellationToken,
     reports: AbortOnDropHandle<()>,
     _storage: AbortOnDropHandle<()>,
@@ -28,7 +28,7 @@ pub struct UsageReporter {
 
 impl UsageReporter {
     /// Starts them. `renditions` says how many this node is making of each stream.
-    pub fn start(
+    pub(crate) fn start(
         log: &LogClient,
         registrar: &Registrar,
         renditions: Box<dyn Fn() -> Vec<(StreamName, usize)> + Send + Sync>,
@@ -64,7 +64,7 @@ impl UsageReporter {
     }
 
     /// Reports what is left, and the last uses of API keys.
-    pub async fn stop(self) {
+    pub(crate) async fn stop(self) {
         self.stop.cancel();
         if timeout(FLUSH_WITHIN, self.reports).await.is_err() {
             tracing::info!("the last usage of this node was not reported");

@@ -10,7 +10,7 @@ use axum::{
     http::{HeaderMap, HeaderName, header::HOST, uri::Authority},
 };
 use cluster_http::{client_address::address, handoff::Origin};
-use live_core::url_signing::Network;
+use ipnet::IpNet;
 
 use crate::Config;
 
@@ -23,7 +23,7 @@ pub(crate) enum TrustedProxies {
     /// The server is not behind a proxy.
     None,
     /// This machine, and these networks.
-    LoopbackAnd(Arc<[Network]>),
+    LoopbackAnd(Arc<[IpNet]>),
 }
 
 impl TrustedProxies {
@@ -47,7 +47,7 @@ impl TrustedProxies {
 /// from this machine or from one of the `listed` networks.
 ///
 /// The headers need no trust: one that is forged only makes its request need a token.
-pub(crate) fn may_read_metrics(request: &Request, listed: &[Network]) -> bool {
+pub(crate) fn may_read_metrics(request: &Request, listed: &[IpNet]) -> bool {
     let is_from_proxy = |name: &HeaderName| {
         name.as_str().starts_with("x-forwarded-") || PROXY_HEADERS.contains(&name.as_str())
     };
@@ -74,8 +74,8 @@ const fn is_loopback(peer: IpAddr) -> bool {
     peer.to_canonical().is_loopback()
 }
 
-fn is_listed(networks: &[Network], peer: IpAddr) -> bool {
-    networks.iter().any(|network| network.contains(peer))
+fn is_listed(networks: &[IpNet], peer: IpAddr) -> bool {
+    networks.iter().any(|network| network.contains(&peer.to_canonical()))
 }
 
 #[cfg(test)]

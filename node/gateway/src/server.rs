@@ -13,30 +13,27 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use cluster_http::{
-    Clock, Error,
-    endpoint::{Anonymous, Content, Endpoint, Endpoints},
-    files::Files,
+    ApiState, Error,
+    endpoint::{Anonymous, Content, Endpoint},
+    part::{Hooks, Routes},
     path_prefix::{self, with_path},
+    proxy_faults,
     rate_limit::Limits,
     rest::UploadPath,
 };
-use cluster_log::LogClient;
-use cluster_mesh::Mesh;
-use cluster_operators::OperatorService;
 use futures_util::future::BoxFuture;
-use im_server::Chat;
-use rooms_routes::{SlideStore, agent_workers::AgentService};
-use rooms_signal::node_api;
 use tokio::{net::TcpListener, time::timeout};
 use tower_http::cors::{AllowHeaders, Any, CorsLayer};
 
 use crate::{
-    Config, GatewayState, app_paths, catch_up, listen, livekit,
+    Config, catch_up,
+    forward::MeshForwarder,
+    listen,
     peers::{self, TrustedProxies},
-    proxy_faults,
     request_id::assign_request_id,
-    rest, web,
-    whip::{self, host::StreamHost},
+    rest,
+    state::{GatewayParts, GatewayState},
+    twirp, web,
 };
 
 /// Browsers may remember for a day what cross-origin requests are allowed.
@@ -52,214 +49,133 @@ const METRICS: Endpoint<Anonymous> = Endpoint::get(
 )
 .returns(Content::Bytes("text/plain"));
 
-/// All HTTP and WebSocket endpoints of a node.
-#[derive(Clone, Debug)]
+/// The HTTP server of a node.
+#[derive(Clone)]
 pub struct Gateway {
     shared: GatewayState,
-    files: Option<Files>,
-    agents: Option<AgentService>,
-    operators: Option<OperatorService>,
-    short_link_titles: Option<web::ShortLinkTitles>,
-    services: Endpoints<()>,
+    forwarder: Arc<MeshForwarder>,
+    routes: Routes,
 }
 
 impl Gateway {
-    /// A gateway that reaches rooms through `requests`, and the replicated state through `log`.
+    /// A server for the `routes` of a node's parts. `api` is the state that their handlers share.
     #[must_use]
-    pub fn new(config: Config, requests: node_api::Requests, log: LogClient, clock: Clock) -> Self {
-        let shared = GatewayState::new(config, requests, log, clock);
-        let services = Endpoints::default();
+    pub fn new(
+        config: Config,
+        api: ApiState,
+        forwarder: Arc<MeshForwarder>,
+        routes: Routes,
+    ) -> Self {
+        let hooks = routes.hooks.clone();
+        let routes = twirp::routes(&api, &routes).merge(routes);
         Self {
-            shared,
-            files: None,
-            agents: None,
-            operators: None,
-            short_link_titles: None,
-            services,
+            shared: GatewayState(Arc::new(GatewayParts { api, config, hooks })),
+            forwarder,
+            routes,
         }
     }
 
-    /// Adds the REST API of services.
-    #[must_use]
-    pub fn with_endpoints(self, endpoints: Endpoints<()>) -> Self {
-        Self { services: self.services.merge(endpoints), ..self }
+    /// Every route and those of `metrics`, with their layers.
+    pub fn router(&self, metrics: Router) -> Router {
+        let shared = &self.shared;
+        let Routes { mut rest, protocols, .. } = self.routes.clone();
+        // Only the REST API answers a wrong method with a problem, so the probes stay outside it.
+        let protocols = protocols.merge(web::endpoints(shared.clone())).describe(METRICS);
+        rest.operations.extend(protocols.operations);
+
+        let router =
+            protocols.router.merge(web::router(shared)).merge(rest::router(shared, rest)).merge(
+                metrics.layer(middleware::from_fn_with_state(shared.clone(), guard_metrics)),
+            );
+        crate::route_log::write(&router);
+
+        let router = shared.hooks.iter().fold(router, |router, hooks| hooks.guard(router));
+        with_layers(catch_up::layer(router, shared.api.log.clone()), &shared.config, &self.routes)
     }
 
-    /// Admits operators by their roles, records the audit log, and adds the endpoints of both.
-    #[must_use]
-    pub fn with_operators(self, operators: OperatorService) -> Self {
-        let endpoints = operators.endpoints();
-        Self { operators: Some(operators), ..self }.with_endpoints(endpoints)
-    }
-
-    /// Adds the slides of whiteboards, and the posters of streams, which are stored like them.
-    #[must_use]
-    pub fn with_slides(self, store: Arc<dyn SlideStore>) -> Self {
-        let posters = live_service::routes::poster_endpoints(
-            self.shared.live_api.clone(),
-            Arc::clone(&store),
-        );
-        let slides = rooms_routes::slide_endpoints(self.shared.api.clone(), store);
-        self.with_endpoints(slides).with_endpoints(posters)
-    }
-
-    /// Puts titles into the pages of short links.
-    #[must_use]
-    pub fn with_short_link_titles(self, titles: web::ShortLinkTitles) -> Self {
-        Self { short_link_titles: Some(titles), ..self }
-    }
-
-    /// Adds the `sendfile` fast path.
-    #[must_use]
-    pub fn with_files(self, files: Files) -> Self {
-        Self { files: Some(files), ..self }
-    }
-
-    /// Adds chat's socket and REST API.
-    #[must_use]
-    pub fn with_chat(self, chat: Chat) -> Self {
-        self.shared.chat.get_or_init(|| chat);
-        self
-    }
-
-    /// Lets requests reach sessions that other nodes host, and serves those of other nodes.
-    /// Starts the service of agent workers, who serve the rooms of all nodes.
-    #[must_use]
-    pub fn with_mesh(self, mesh: Mesh) -> Self {
-        let agents = AgentService::start(self.shared.log.clone(), mesh.clone());
-        self.shared.forwarder.attach(mesh);
-        Self { agents: Some(agents), ..self }
-    }
-
-    /// The state of its handlers, for [`Chat::new`].
-    #[must_use]
-    pub const fn state(&self) -> &GatewayState {
-        &self.shared
-    }
-
-    /// Every route, with its layers.
-    pub fn router(&self) -> Router {
-        self.router_with(Router::new())
-    }
-
-    fn router_with(&self, extra: Router) -> Router {
-        let chat = self.shared.chat.get().cloned();
-        let workers = self.agents.clone();
-        let workers = workers.map(|agents| livekit::agents::router(self.shared.clone(), agents));
-        // Only the routes of `rest` answer a wrong method with a problem, so these stay outside it.
-        let probes = web::endpoints(self.shared.clone());
-        let mut services = self.services.clone().merge(self.protocols());
-        services.operations.extend(probes.operations);
-
-        let rest = rest::router(self.shared.clone(), chat.clone(), services, self.agents.clone());
-        let routes = Router::new()
-            .merge(livekit::join::router(self.shared.clone()))
-            .merge(livekit::twirp::router(self.shared.clone()))
-            .merge(whip::router(self.shared.clone()))
-            .merge(probes.router)
-            .merge(web::router(&self.shared, self.short_link_titles.clone()))
-            .merge(workers.unwrap_or_default())
-            .merge(rest)
-            .merge(chat.map(im_server::socket::router).unwrap_or_default())
-            .merge(extra.layer(middleware::from_fn_with_state(self.shared.clone(), guard_metrics)));
-        crate::route_log::write(&routes);
-
-        let routes = match &self.operators {
-            Some(operators) => operators.guard(routes),
-            None => routes,
-        };
-        let routes = catch_up::layer(routes, self.shared.log.clone());
-        with_layers(routes, Arc::new(self.shared.clone()), &self.services.uploads)
-    }
-
-    /// Describes the routes that speak the protocols of others, and so have routers of their own.
-    fn protocols(&self) -> Endpoints<()> {
-        let workers = self.agents.as_ref().map(|_| &livekit::openapi::AGENT_SOCKET);
-        let routes =
-            [livekit::openapi::SIGNALLING, livekit::twirp::openapi::METHODS, whip::openapi::ROUTES];
-        let routes = routes.into_iter().flatten().chain(workers).chain([&METRICS]);
-        routes.copied().fold(Endpoints::default(), Endpoints::describe)
-    }
-
-    /// Serves every route and those of `extra` until `shutdown` is ready.
+    /// Serves every route and those of `metrics` until `shutdown` is ready.
     ///
     /// # Errors
     /// When the listener is not open.
     pub async fn serve(
         &self,
         listener: TcpListener,
-        extra: Router,
+        metrics: Router,
         shutdown: impl Future<Output = ()> + Send + 'static,
     ) -> io::Result<()> {
         let address = listener.local_addr()?;
         tracing::info!(%address, "HTTP server started");
-        let services = listen::Services {
-            router: self.router_with(extra),
-            files: self.files.clone(),
-            clock: self.shared.clock.clone(),
-            proxies: TrustedProxies::of(&self.shared.config),
-            handoff: self.shared.config.handoff.clone(),
-        };
-        serve_boxed(listener, services, self.shared.clone(), Box::pin(shutdown)).await;
+        self.serve_boxed(listener, metrics, Box::pin(shutdown)).await;
         tracing::info!(%address, "HTTP server stopped");
         Ok(())
     }
 
-    /// Refuses new sessions; existing ones stay until the node ends them.
-    pub fn begin_drain(&self) {
-        self.shared.begin_drain();
-    }
-
-    /// Whether [`Self::begin_drain`] was called.
-    #[must_use]
-    pub fn draining(&self) -> bool {
-        self.shared.draining()
+    /// Boxed so that the HTTP server is compiled here, and not in each caller of [`Self::serve`].
+    fn serve_boxed(
+        &self,
+        listener: TcpListener,
+        metrics: Router,
+        shutdown: BoxFuture<'static, ()>,
+    ) -> BoxFuture<'_, ()> {
+        let config = &self.shared.config;
+        let services = listen::Services {
+            router: self.router(metrics),
+            files: self.routes.files.clone(),
+            clock: self.shared.api.clock.clone(),
+            proxies: TrustedProxies::of(config),
+            handoff: config.handoff.clone(),
+        };
+        let shutdown = self.forwarder.accept_until(&config.handoff, shutdown);
+        Box::pin(listen::serve(listener, services, config.limits, shutdown))
     }
 }
 
-/// Puts routes behind the middleware of all requests. A router's own layers run after it has
-/// matched the path, so paths are normalised in front of an outer one.
-pub(crate) fn with_layers(
-    routes: Router,
-    host: Arc<dyn StreamHost>,
-    uploads: &[UploadPath],
-) -> Router {
-    let config = host.config();
+/// Puts a router behind the middleware of all requests, as `routes` adjusts that. A router's own
+/// layers run after it has matched the path, so paths are normalised in front of an outer one.
+pub(crate) fn with_layers(router: Router, config: &Config, routes: &Routes) -> Router {
     let Limits { body_bytes_max, request_after_max, .. } = config.limits;
-    let uploads: Arc<[UploadPath]> = uploads.into();
-    let time_limit = (request_after_max, Arc::clone(&uploads));
+    let uploads: Arc<[UploadPath]> = routes.rest.uploads.as_slice().into();
+    let hooks: AllHooks = routes.hooks.as_slice().into();
+    let time_limit = TimeLimit {
+        after_max: request_after_max,
+        uploads: Arc::clone(&uploads),
+        untimed: routes.untimed.as_slice().into(),
+    };
     let prefix = path_prefix::Settings {
         configured: Arc::clone(&config.path_prefix),
         behind_proxy: config.behind_proxy,
     };
-    let proxy = proxy_faults::ProxyWatch::new(config);
+    let proxy = proxy_faults::ProxyWatch::new(config.keys.clone(), config.behind_proxy);
 
     Router::new()
-        .fallback_service(crate::request_span::layer(routes))
+        .fallback_service(crate::request_span::layer(router))
         .layer(DefaultBodyLimit::max(body_bytes_max))
         .layer(middleware::from_fn_with_state(time_limit, enforce_timeout))
         .layer(middleware::map_request(route_tencent_action))
         .layer(middleware::from_fn(assign_request_id))
         .layer(middleware::map_request(normalise_path))
         .layer(cors())
-        .layer(middleware::from_fn_with_state(Arc::clone(&host), whip::ice_servers::on_options))
-        .layer(middleware::map_request_with_state(host, app_paths::resolve))
+        .layer(middleware::from_fn_with_state(hooks, run_hooks))
         .layer(middleware::from_fn_with_state(uploads, complete))
         .layer(middleware::from_fn_with_state(prefix, path_prefix::serve))
         .layer(middleware::map_request_with_state(proxy, proxy_faults::notice))
 }
 
-/// Boxed so that the HTTP server is compiled here, and not in each caller of [`Gateway::serve`].
-fn serve_boxed(
-    listener: TcpListener,
-    services: listen::Services,
-    shared: GatewayState,
-    shutdown: BoxFuture<'static, ()>,
-) -> BoxFuture<'static, ()> {
-    Box::pin(async move {
-        let shutdown = shared.forwarder.accept_until(&shared.config.handoff, shutdown);
-        listen::serve(listener, services, shared.config.limits, shutdown).await;
-    })
+type AllHooks = Arc<[Arc<dyn Hooks>]>;
+
+/// Lets the parts rewrite a request, and add headers to the response to an `OPTIONS`.
+async fn run_hooks(State(hooks): State<AllHooks>, request: Request, next: Next) -> Response {
+    let request = hooks.iter().fold(request, |request, hooks| hooks.rewrite(request));
+    let is_asked = request.method() == Method::OPTIONS
+        && !request.headers().contains_key(header::ACCESS_CONTROL_REQUEST_METHOD);
+    let links = is_asked.then(|| hooks.iter().find_map(|hooks| hooks.options(&request))).flatten();
+
+    let mut response = next.run(request).await;
+    if let Some(links) = links {
+        response.headers_mut().extend(links);
+        response.headers_mut().insert(header::ACCESS_CONTROL_EXPOSE_HEADERS, header::LINK.into());
+    }
+    response
 }
 
 /// Any origin: tokens, not cookies, give rights here. The layer is outermost, so errors carry the
@@ -292,7 +208,7 @@ async fn complete(
         response.headers_mut().extend((upload.describe)());
     }
     if is_asked {
-        response = whip::accept_offers(response).await;
+        response.headers_mut().insert("accept-post", HeaderValue::from_static("application/sdp"));
     }
     let status = response.status();
     let headers = response.headers_mut();
@@ -314,7 +230,12 @@ async fn guard_metrics(
 ) -> Result<Response, Error> {
     let listed = &shared.config.metrics_addresses;
     if request.uri().path() == "/metrics" && !peers::may_read_metrics(&request, listed) {
-        shared.authenticator.credentials(request.headers(), None).verify()?.require_node_admin()?;
+        shared
+            .api
+            .authenticator
+            .credentials(request.headers(), None)
+            .verify()?
+            .require_node_admin()?;
     }
     Ok(next.run(request).await)
 }
@@ -346,16 +267,26 @@ async fn route_tencent_action(request: Request) -> Request {
     request
 }
 
+/// How long requests may take, and those that have no limit.
+#[derive(Clone, Default)]
+struct TimeLimit {
+    after_max: Duration,
+    uploads: Arc<[UploadPath]>,
+    untimed: Arc<[&'static str]>,
+}
+
 /// Gives up on a request whose body or answer does not come. Uploads take as long as they take,
-/// and so does a backup, which is written whole before it is answered, and a ringing telephone.
+/// and so does a backup, which is written whole before it is answered.
 async fn enforce_timeout(
-    State((after_max, uploads)): State<(Duration, Arc<[UploadPath]>)>,
+    State(TimeLimit { after_max, uploads, untimed }): State<TimeLimit>,
     request: Request,
     next: Next,
 ) -> Response {
     let path = request.uri().path();
-    let waits_for_phone = livekit::twirp::sip::RINGING_PATHS.contains(&path);
-    if path == "/v1/backup" || waits_for_phone || uploads.iter().any(|upload| upload.covers(path)) {
+    if path == "/v1/backup"
+        || untimed.contains(&path)
+        || uploads.iter().any(|upload| upload.covers(path))
+    {
         return next.run(request).await;
     }
     match timeout(after_max, next.run(request)).await {
@@ -372,11 +303,11 @@ mod tests {
     use axum::body::Body;
     use tower::ServiceExt as _;
 
-    use super::{Arc, Duration, Request, Router, UploadPath, enforce_timeout, middleware, timeout};
+    use super::{Duration, Request, Router, TimeLimit, enforce_timeout, middleware, timeout};
 
     #[tokio::test(start_paused = true)]
     async fn a_backup_outlasts_the_timeout_of_other_requests() {
-        let time_limit = (Duration::from_secs(30), Arc::<[UploadPath]>::default());
+        let time_limit = TimeLimit { after_max: Duration::from_secs(30), ..TimeLimit::default() };
         let routes = Router::new()
             .fallback(std::future::pending::<()>)
             .layer(middleware::from_fn_with_state(time_limit, enforce_timeout));

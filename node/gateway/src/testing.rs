@@ -1,11 +1,25 @@
 //! Test fixtures: a gateway on a loopback port, tokens, a log in memory, and a fake node.
 
-use std::sync::Arc;
+use std::{
+    ops::{Deref, DerefMut, Range},
+    sync::Arc,
+};
 
-use cluster_http::Clock;
+use bytes::Bytes;
+use cluster_http::{
+    ApiState, Clock, Error,
+    part::{Part as _, Routes},
+};
 use cluster_log::LogClient;
-use im_server::{Chat, Mint};
+use cluster_mesh::{MemoryNetwork, Mesh};
+use futures_util::future::BoxFuture;
+use im_server::{Announcer, Chat, Mint};
+use live_service::{
+    LiveLinks,
+    routes::{LiveApi, LiveChats, LiveConfig},
+};
 use parking_lot::Mutex;
+use phone_service::Telephone;
 pub(crate) use platform_auth::fixtures::{KEY, NOW_S, keys};
 use platform_auth::{Token, VideoGrant, secret::Secret};
 use proto::{
@@ -13,20 +27,48 @@ use proto::{
         EgressCommand, PushState,
         command::{EgressAction, EgressHealth},
     },
-    id::NodeId,
+    id::{NodeId, RoomName},
     room,
     time::LogTime,
 };
+use rooms_routes::{CallConfig, CallLinks, RoomsApi, SlideStore};
 pub(crate) use rooms_signal::fixtures::{participant, publication, room};
 use rooms_signal::node_api::{AdminAnswer, AdminCall, ControlLoopRequest, NodeError};
+use serde_json::Value;
 use state_machine::{egress::Egresses, rooms::Rooms};
 use state_registry::DOMAINS;
-use tokio::{net::TcpListener, sync::mpsc};
+use tokio::{
+    net::TcpListener,
+    sync::{mpsc, watch},
+};
 
-use crate::{Config, Gateway};
+use crate::{Gateway, MeshForwarder, config::Schema};
+
+/// The configurations of the gateway and of the parts behind it. Dereferences to the first.
+pub(crate) struct Config {
+    pub(crate) gateway: crate::Config,
+    pub(crate) calls: CallConfig,
+    pub(crate) live: LiveConfig,
+}
+
+impl Deref for Config {
+    type Target = crate::Config;
+
+    fn deref(&self) -> &crate::Config {
+        &self.gateway
+    }
+}
+
+impl DerefMut for Config {
+    fn deref_mut(&mut self) -> &mut crate::Config {
+        &mut self.gateway
+    }
+}
 
 pub(crate) fn config() -> Config {
-    Config { keys: keys(), ..Config::default() }
+    let schema = Schema { json: proto_chat::JSON_SCHEMAS, files: proto_chat::PROTO_FILES };
+    let gateway = crate::Config { keys: keys(), schema, ..crate::Config::default() };
+    Config { gateway, calls: CallConfig::default(), live: LiveConfig::default() }
 }
 
 pub(crate) fn clock() -> Clock {
@@ -37,6 +79,7 @@ pub(crate) fn clock() -> Clock {
 pub(crate) struct Served {
     pub(crate) url: String,
     pub(crate) gateway: Gateway,
+    pub(crate) api: ApiState,
     pub(crate) log: LogClient,
     pub(crate) requests: mpsc::Receiver<ControlLoopRequest>,
 }
@@ -49,17 +92,72 @@ pub(crate) async fn serve(config: Config) -> Served {
 pub(crate) async fn serve_at(config: Config, clock: Clock) -> Served {
     let (requests_in, requests) = mpsc::channel(64);
     let log = log().await;
-    let gateway = Gateway::new(config, requests_in, log.clone(), clock);
-    let config = im_server::Config::new(Secret::from("a secret of chat"));
-    let chat = Chat::new(&gateway.state().api, config, mpsc::channel(1).0, Mint::system());
-    let gateway = gateway.with_chat(chat);
+    let api = config.api_state(log.clone(), clock);
+    let mesh = Mesh::in_memory(&MemoryNetwork::default(), log.node());
+    let forwarder = Arc::new(MeshForwarder::new(mesh.clone()));
+    let rooms = RoomsApi::new(api.clone(), config.calls, requests_in, forwarder.clone());
+    let routes = start_parts(rooms, config.live, mesh);
+    let gateway = Gateway::new(config.gateway, api.clone(), forwarder, routes);
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     let served = gateway.clone();
     tokio::spawn(async move {
         served.serve(listener, axum::Router::new(), std::future::pending()).await.unwrap();
     });
-    Served { url, gateway, log, requests }
+    Served { url, gateway, api, log, requests }
+}
+
+/// Starts calls, chat, the routes of streams and a telephone that is off.
+fn start_parts(rooms: RoomsApi, live: LiveConfig, mesh: Mesh) -> Routes {
+    let live = LiveApi::new(rooms.clone(), live, false);
+    let egresses = Arc::new(live.clone());
+    let phone = Telephone::new(rooms.clone(), egresses.clone(), None);
+    let config = im_server::Config::new(Secret::from("a secret of chat"));
+    let chat = Chat::new(&rooms, config, mpsc::channel(1).0, Mint::system());
+    let (captions, attributes) = (Arc::new(chat.clone()), Arc::new(phone.clone()));
+    let links = CallLinks { egresses, captions, attributes };
+    let calls =
+        rooms_routes::Calls::start(rooms, links, mesh, Arc::new(NoSlides), watch::channel(false).0);
+
+    let chats = Arc::new(ChatsOf(Announcer::new(Some(chat.clone()))));
+    let links = LiveLinks { chats, posters: Arc::new(NoSlides), web_egresses: None };
+    let others = [calls.routes(), phone.routes(), chat.routes()];
+    others.into_iter().fold(live_service::api_routes(&live, links), Routes::merge)
+}
+
+struct NoSlides;
+
+impl SlideStore for NoSlides {
+    fn store(&self, _: Bytes) -> BoxFuture<'static, Result<String, NodeError>> {
+        unreachable!()
+    }
+
+    fn read<'a>(&'a self, _: &'a str, _: Range<u64>) -> BoxFuture<'a, Result<Bytes, NodeError>> {
+        unreachable!()
+    }
+
+    fn abandon(&self, _: &str) {}
+}
+
+struct ChatsOf(Announcer);
+
+impl LiveChats for ChatsOf {
+    fn rooms_have_chat(&self) -> bool {
+        self.0.rooms_have_chat()
+    }
+
+    fn signal<'a>(
+        &'a self,
+        room: &'a RoomName,
+        kind: &'a str,
+        data: &'a Value,
+    ) -> BoxFuture<'a, Result<(), Error>> {
+        Box::pin(self.0.signal(room, kind, data))
+    }
+
+    fn end<'a>(&'a self, room: &'a RoomName) -> BoxFuture<'a, Result<(), Error>> {
+        Box::pin(self.0.end(room))
+    }
 }
 
 /// The calls a node was asked for, in order.

@@ -1,74 +1,53 @@
-//! LiveKit server API (Twirp): `POST /twirp/livekit.RoomService/<Method>`, `livekit.Egress`,
-//! `livekit.Ingress`, `livekit.AgentDispatchService` and `livekit.SIP`, in JSON and protobuf.
-//!
-//! Grants are checked here, before a call reaches the node. [`room`], [`egress`], [`ingress`],
-//! [`agent_dispatch`] and [`sip`] hold the methods, [`body`] the two encodings, `spelling` the
-//! extra JSON fields, [`error`] the error format, [`deduplicate`] idempotency for `SendData`,
-//! [`audit_log`] what a call is about.
-
-mod agent_dispatch;
-mod audit_log;
-mod body;
-mod deduplicate;
-mod egress;
-mod error;
-mod ingress;
-pub(crate) mod openapi;
-mod perform_rpc;
-mod room;
-pub(crate) mod sip;
-mod spelling;
-#[cfg(test)]
-mod tests;
+//! The one route of the server API. It does what all calls need, and passes each to the
+//! [`Service`] of a part.
 
 use std::sync::Arc;
 
 use axum::{
     Router,
     extract::{Path, Request, State},
-    http::Method,
+    http::{Extensions, Method},
     response::{IntoResponse, Response},
     routing::any,
 };
-use cluster_http::{Caller, Error, Names};
+use cluster_http::{
+    ApiState, Caller, Error, Names, body,
+    part::Routes,
+    twirp::{AuditTargets, Call, Form, Outcome, Service, TwirpError},
+};
 use cluster_log::Freshness;
+use cluster_operators::AuditNote;
 use tokio::time::{Instant, timeout};
 
-use self::{body::Form, deduplicate::RecentNonces, error::TwirpError, room::Rpc};
-use crate::{GatewayState, catch_up};
+use crate::catch_up;
 
 /// Services of this API that other programs serve elsewhere in the field, and that are not part of
 /// this one.
 const SERVICES_ABSENT: [&str; 1] = ["livekit.Connector"];
-const SERVICES: [&str; 5] = [
-    "livekit.RoomService",
-    "livekit.Egress",
-    "livekit.Ingress",
-    "livekit.AgentDispatchService",
-    "livekit.SIP",
-];
 
 /// A participant may make this many calls for each REST request: a host mutes a room one by one.
 const CALLS_PER_REST_REQUEST: u32 = 10;
 
-/// The methods for which a node need not catch up with the log: two only write, data must not wait
-/// for the leader, and `PerformRpc` insists on it by itself.
-const WITHOUT_CATCH_UP: [&str; 4] = ["CreateRoom", "CreateDispatch", "SendData", "PerformRpc"];
-
-/// What every call needs.
-#[derive(Clone)]
-struct Api {
-    shared: GatewayState,
-    nonces: Arc<RecentNonces>,
+struct ServerApi {
+    api: ApiState,
+    services: Vec<Arc<dyn Service>>,
+    untimed: Vec<&'static str>,
 }
 
-/// Routes of the server API.
-pub(crate) fn router(shared: GatewayState) -> Router {
-    let api = Api { shared, nonces: Arc::default() };
-    Router::new().route("/twirp/{*path}", any(serve)).with_state(api)
+/// The route of the services of `routes`, with the descriptions of their methods.
+pub(crate) fn routes(api: &ApiState, routes: &Routes) -> Routes {
+    let (services, untimed) = (routes.services.clone(), routes.untimed.clone());
+    let methods: Vec<_> = services.iter().flat_map(|service| service.methods()).copied().collect();
+    let state = Arc::new(ServerApi { api: api.clone(), services, untimed });
+    let router = Router::new().route("/twirp/{*path}", any(serve)).with_state(state);
+    Routes::default().with_protocol(router, &methods)
 }
 
-async fn serve(State(api): State<Api>, Path(path): Path<String>, request: Request) -> Response {
+async fn serve(
+    State(api): State<Arc<ServerApi>>,
+    Path(path): Path<String>,
+    request: Request,
+) -> Response {
     api.serve(&path, request).await.unwrap_or_else(|error| refuse(&path, error))
 }
 
@@ -77,11 +56,60 @@ fn refuse(path: &str, error: TwirpError) -> Response {
     error.into_response()
 }
 
-impl Api {
+impl ServerApi {
+    async fn serve(&self, path: &str, request: Request) -> Outcome {
+        let api = &self.api;
+        if request.method() != Method::POST {
+            return Err(TwirpError::bad_route("calls are made with POST"));
+        }
+        let (name, method) = path.split_once('/').unwrap_or((path, ""));
+        if SERVICES_ABSENT.contains(&name) {
+            let msg = format!("{name} is not part of this server; see docs/compatibility.md");
+            return Err(TwirpError::unimplemented(&msg));
+        }
+        let service = self.services.iter().find(|service| service.name() == name);
+        let service = service.ok_or_else(|| TwirpError::bad_route("there is no such service"))?;
+
+        let (mut parts, body) = request.into_parts();
+        parts.extensions.insert(Names::InHandler);
+        let caller = api.authenticator.authenticate(&parts)?;
+        let form = Form::of(&parts.headers)?;
+        let limit = api.limits.body_bytes_max;
+        let reading = body::read(body, limit);
+        // The methods without a time limit have no other timeout than this of their body.
+        let body = if self.untimed.iter().any(|untimed| untimed.ends_with(path)) {
+            timeout(api.limits.request_after_max, reading).await.map_err(|_| Error::Overloaded)?
+        } else {
+            reading.await
+        };
+        let body = body.map_err(|body::TooLarge| Error::TooLarge { limit })?;
+        let call = Call { caller, method, form, parts: &parts, body: &body };
+
+        // The method itself reports a body that cannot be read.
+        if AuditNote::is_wanted(&parts.extensions)
+            && let Ok(targets) = service.audit_targets(&call)
+        {
+            note(&parts.extensions, &targets);
+        }
+        self.count_call(&call.caller)?;
+
+        let freshness = if service.catches_up(method) {
+            api.log.catch_up_or_refuse().await?
+        } else {
+            Freshness::Current
+        };
+        // Catching up may have brought a revocation.
+        api.authenticator.check_not_revoked(&call.caller)?;
+        service.admit(&call.caller)?;
+
+        let answer = service.call(&call).await;
+        Ok(catch_up::mark(answer.unwrap_or_else(|error| refuse(path, error)), freshness))
+    }
+
     /// Counts a call against its caller's rate limit. Each room has its own, so that a token for
     /// one room cannot use up the calls of its API key.
     fn count_call(&self, caller: &Caller) -> Result<(), Error> {
-        let limits = self.shared.limiter.limits.get();
+        let limits = self.api.limiter.limits.get();
         let per_second = if caller.grant.room_join {
             limits.rest_user_per_second.saturating_mul(CALLS_PER_REST_REQUEST)
         } else {
@@ -89,59 +117,12 @@ impl Api {
         };
         let room = caller.grant.room.as_ref().map(|room| room.as_str());
         let name = format!("twirp {:?}", (&caller.key, room, caller.name()));
-        self.shared.rest_limiter.second(Instant::now(), name, per_second)
+        self.api.rest_limiter.second(Instant::now(), name, per_second)
     }
+}
 
-    async fn serve(&self, path: &str, request: Request) -> Result<Response, TwirpError> {
-        if request.method() != Method::POST {
-            return Err(TwirpError::bad_route("calls are made with POST"));
-        }
-        let (service, method) = path.split_once('/').unwrap_or((path, ""));
-        if SERVICES_ABSENT.contains(&service) {
-            let msg = format!("{service} is not part of this server; see docs/compatibility.md");
-            return Err(TwirpError::unimplemented(&msg));
-        }
-        if !SERVICES.contains(&service) {
-            return Err(TwirpError::bad_route("there is no such service"));
-        }
-        let (mut parts, body) = request.into_parts();
-        parts.extensions.insert(Names::InHandler);
-        let caller = self.shared.authenticator.authenticate(&parts)?;
-        let form = Form::of(&parts.headers)?;
-        let limit = self.shared.config.limits.body_bytes_max;
-        let reading = cluster_http::body::read(body, limit);
-        // The methods that wait for a telephone have no other timeout than this of their body.
-        let body = if sip::RINGING_PATHS.iter().any(|ringing| ringing.ends_with(path)) {
-            let patience = self.shared.config.limits.request_after_max;
-            timeout(patience, reading).await.map_err(|_| Error::Overloaded)?
-        } else {
-            reading.await
-        };
-        let body = body.map_err(|cluster_http::body::TooLarge| Error::TooLarge { limit })?;
-        audit_log::note_targets(&parts.extensions, method, form, &body);
-        self.count_call(&caller)?;
-
-        // Behind a load balancer, a back end asks one node about what it has just made at another.
-        let freshness = if WITHOUT_CATCH_UP.contains(&method) {
-            Freshness::Current
-        } else {
-            self.shared.log.catch_up_or_refuse().await?
-        };
-        // Catching up may have brought a revocation.
-        self.shared.authenticator.check_not_revoked(&caller)?;
-
-        if service == "livekit.AgentDispatchService" {
-            caller.refuse_co_host("manage agents, which would outlast the role")?;
-        }
-
-        let rpc = Rpc { api: self, caller, form, headers: &parts.headers, parts: &parts };
-        let answer = match service {
-            "livekit.Egress" => rpc.call_egress(method, &body).await,
-            "livekit.Ingress" => rpc.call_ingress(method, &body).await,
-            "livekit.AgentDispatchService" => rpc.call_agent_dispatch(method, &body).await,
-            "livekit.SIP" => rpc.call_sip(method, &body).await,
-            _ => rpc.call(method, &body).await,
-        };
-        Ok(catch_up::mark(answer.unwrap_or_else(|error| refuse(path, error)), freshness))
+fn note(request: &Extensions, targets: &AuditTargets) {
+    for (name, value) in targets {
+        AuditNote::add_targets(request, &[(name, value)]);
     }
 }

@@ -5,6 +5,7 @@ use axum::{Json, extract::State};
 use cluster_http::{
     Error,
     endpoint::{Anonymous, ApiRequest, Endpoint, Endpoints, PathParameters},
+    own_url,
 };
 use im_server::rest::ChatCaller;
 use media_library::api::LibraryJson;
@@ -21,7 +22,7 @@ use proto::{
     im::UserId,
     store::View,
 };
-use rooms_routes::{AccountKnock, knock_as_account, own_url};
+use rooms_routes::{AccountKnock, knock_as_account};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use state_calls::owned_rooms::{self, LinkCode, OwnedRoomAction, owner_identity};

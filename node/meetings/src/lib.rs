@@ -1,13 +1,13 @@
 //! Rooms and streams that accounts own, and the recordings of any room for its hosts. The rules are
 //! in `state_calls::owned_rooms`; this crate joins them with accounts, tokens and the library.
 //!
-//! Codemap: `rooms` an account's routes; `owners` the mark; `entry` the tokens of short links and
-//! of owners; `schedule` and `calendar` when meetings take place; `recordings` their routes;
-//! `streams` an account's routes, and `stream_recordings`; `owned_recordings` all of an account,
-//! with their links; `transfer` a change of owner; `viewing` what links to streams and recordings
-//! give, and `access` what holds of that; `upkeep` the leader's task; `roster` the import of a
-//! school's list; `short_link` the limits on guessing a code; `host_shares` the keys of hosts'
-//! URLs.
+//! Codemap: `part` its interface to the node; `rooms` an account's routes; `owners` the mark;
+//! `entry` the tokens of short links and of owners; `schedule` and `calendar` when meetings take
+//! place; `recordings` their routes; `streams` an account's routes, and `stream_recordings`;
+//! `owned_recordings` all of an account, with their links; `transfer` a change of owner; `viewing`
+//! what links to streams and recordings give, and `access` what holds of that; `upkeep` the
+//! leader's task; `roster` the import of a school's list; `short_link` the limits on guessing a
+//! code; `host_shares` the keys of hosts' URLs.
 
 mod access;
 mod calendar;
@@ -15,6 +15,7 @@ mod entry;
 mod host_shares;
 mod owned_recordings;
 mod owners;
+mod part;
 mod recordings;
 mod rooms;
 mod roster;
@@ -44,7 +45,7 @@ pub use state_calls::owned_rooms::OwnerPolicy;
 use state_calls::owned_rooms::{LinkCode, OwnedRoomCommand, OwnedRoomOutput, OwnedRooms};
 use tokio::sync::Mutex;
 
-pub use self::rooms::personal_data;
+pub use self::{part::MeetingsPart, rooms::personal_data};
 
 /// The section `[meetings]`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -98,9 +99,7 @@ pub struct Meetings {
 }
 
 impl Meetings {
-    /// Makes it. [`Self::run_upkeep`] must run beside its routes.
-    #[must_use]
-    pub fn new(parts: MeetingParts) -> Self {
+    fn new(parts: MeetingParts) -> Self {
         parts.playback.set_shares(Box::new(access::RecordingShares(parts.context.clone())));
         Self {
             parts: Arc::new(parts),
@@ -110,9 +109,7 @@ impl Meetings {
         }
     }
 
-    /// Its REST API.
-    #[must_use]
-    pub fn endpoints(&self) -> Endpoints<()> {
+    fn endpoints(&self) -> Endpoints<()> {
         let others = [
             owners::endpoints(),
             entry::endpoints(),

@@ -10,13 +10,12 @@ use axum::{
 use cluster_http::{
     Error,
     endpoint::{ApiRequest, Content, Endpoint, Endpoints, PathParameters, Right},
-    idempotency,
+    idempotency, own_url,
 };
 use im_server::rest::ChatCaller;
 use media_library::api::LibraryJson;
 use media_model::unit::Timestamp;
 use proto::{error::ErrorCode, id::RoomName, im::UserId, store::View};
-use rooms_routes::own_url;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

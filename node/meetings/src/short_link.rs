@@ -58,9 +58,10 @@ impl ShortLink {
 impl Meetings {
     /// The title behind a path such as `/m/CODE`, if the link would open. This counts as a preview,
     /// because a title tells that a code is right.
-    pub async fn title_of_short_link(self, path: String, address: IpAddr) -> Option<String> {
-        let (folder, code) = path.rsplit_once('/')?;
-        let meetings = &self;
+    pub(crate) async fn title_of_short_link(&self, path: &str, address: IpAddr) -> Option<String> {
+        let (folder, code) =
+            path.rsplit_once('/').filter(|(folder, _)| ["/m", "/r", "/s"].contains(folder))?;
+        let meetings = self;
         let attempt = |code| async move {
             Ok(match folder {
                 "/m" => entry::exchange(meetings, code, "").await?.title,

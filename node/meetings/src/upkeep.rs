@@ -23,7 +23,7 @@ const DELETIONS_MAX: usize = 64;
 
 impl Meetings {
     /// Runs until it is aborted.
-    pub async fn run_upkeep(self) {
+    pub(crate) async fn run_upkeep(self) {
         tokio::join!(self.follow_streams(), self.keep_up_as_leader());
     }
 

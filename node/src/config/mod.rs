@@ -7,10 +7,10 @@
 //! `layers` lays them over the defaults in one tree of values, and `reader` fills the structs from
 //! that tree. The structs are large, and are compiled again for each further deserializer.
 //!
-//! Codemap: `settings` the keys; `values` the spellings of times, sizes and ports; `unknown_keys`
-//! what a wrong key may have meant; `listeners` the ports; `domain` what follows from a name;
-//! `livekit` LiveKit's keys; `secrets` which can be guessed; `open_access` the settings that would
-//! let anybody in.
+//! Codemap: `settings` the keys, and `library` those of the media library; `values` the spellings
+//! of times, sizes and ports; `unknown_keys` what a wrong key may have meant; `listeners` the
+//! ports; `domain` what follows from a name; `livekit` LiveKit's keys; `secrets` which can be
+//! guessed; `open_access` the settings that would let anybody in.
 
 mod application_sections;
 mod changes;
@@ -22,6 +22,7 @@ mod filter;
 mod history;
 mod key_lines;
 mod layers;
+pub(crate) mod library;
 mod listeners;
 mod literal;
 pub(crate) mod livekit;

@@ -119,8 +119,8 @@ impl Config {
         Ok(checked.map_err(|error| error.within("webhook.archive"))?)
     }
 
-    pub(crate) fn library_settings(&self) -> crate::library::Settings<'_> {
-        crate::library::Settings {
+    pub(crate) fn library_settings(&self) -> super::library::Settings<'_> {
+        super::library::Settings {
             library: &self.library,
             media: &self.media,
             keyring: &self.keyring,

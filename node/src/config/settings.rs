@@ -100,9 +100,9 @@ pub(crate) struct Config {
     /// of your choice.
     pub(crate) sms: im_notify::sms::Config,
     /// The [media library](../library/assets.md).
-    pub(crate) library: crate::library::LibraryConfig,
+    pub(crate) library: super::library::LibraryConfig,
     /// The workers that [process media](../library/processing.md) on this node.
-    pub(crate) media: crate::library::MediaConfig,
+    pub(crate) media: super::library::MediaConfig,
     /// [Live streams](../streaming/streams.md) and their [recordings](../streaming/recording.md).
     pub(crate) live: Live,
     /// Makes a process an [edge](../streaming/edges.md). Only `stoa edge` takes these keys.
@@ -520,8 +520,8 @@ impl Default for Config {
             files: im_server::files::Config::default(),
             storage: cluster_store::Config::default(),
             sms: im_notify::sms::Config::default(),
-            library: crate::library::LibraryConfig::default(),
-            media: crate::library::MediaConfig::default(),
+            library: super::library::LibraryConfig::default(),
+            media: super::library::MediaConfig::default(),
             live: Live::default(),
             edge: super::edge::EdgeConfig::default(),
             egress: EgressConfig::default(),

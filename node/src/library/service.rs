@@ -12,13 +12,14 @@ use axum::{
     http::{HeaderMap, Uri},
     response::Response,
 };
-use cluster_http::ApiState;
-use cluster_log::LogClient;
-use cluster_mesh::Mesh;
+use cluster_http::{
+    ApiState,
+    part::{Part, Routes, Stage},
+};
 use cluster_store::Store;
 use futures_util::future::BoxFuture;
 use im_server::Chat;
-use live_service::{LiveService, routes::LiveApi};
+use live_service::{LiveService, routes::LiveApi, web_egress::WebEgresses};
 use media_compat::{Compat, Css, Vod};
 use media_library::{
     Library,
@@ -37,40 +38,21 @@ use media_sandbox::Sandbox;
 use media_speech::Speech;
 use media_steps::review::Classifier;
 use media_tasks::{Tasks, pages::Pages};
-use platform_auth::{Keys, Reloadable};
+use platform_auth::Reloadable;
 use proto::im::live_chat::LiveChatId;
-use rooms_signal::web_egress::WebEgresses;
 use rooms_webhooks::{ArchiveObject, Webhooks};
 use sfu_shard::ShardHandle;
 
-use crate::library::{Settings, latency};
+use crate::{
+    base::Base,
+    config::{Config, library::Settings},
+    library::latency,
+};
 
 /// The running program, even after an upgrade has replaced its file.
 pub(crate) const LAUNCHER: &str = "/proc/self/exe";
 /// Workers write to the data disk. The library's reserve may be meant for a larger one.
 const WORK_RESERVE_BYTES_MAX: u64 = 512 << 20;
-
-/// The other parts of the node that the services work with.
-pub(crate) struct Parts {
-    /// The replicated log.
-    pub(crate) log: LogClient,
-    /// Links to the other nodes.
-    pub(crate) mesh: Mesh,
-    /// The store of bytes.
-    pub(crate) store: Store,
-    /// What the handlers of all services share.
-    pub(crate) api: ApiState,
-    /// The API keys.
-    pub(crate) keys: Keys,
-    /// Live streams.
-    pub(crate) live: Arc<LiveService>,
-    /// What the routes of live streams share.
-    pub(crate) live_api: LiveApi,
-    /// Chat, which counts the likes and messages of viewers.
-    pub(crate) chat: Chat,
-    /// The media threads, whose latency workers yield to.
-    pub(crate) shards: Vec<ShardHandle>,
-}
 
 /// The media library on one node. Cheap to clone.
 #[derive(Clone)]
@@ -98,11 +80,25 @@ impl MediaService {
     ///
     /// # Errors
     /// The configuration is invalid, or a folder cannot be used.
-    pub(crate) fn start(settings: &Settings<'_>, parts: Parts) -> anyhow::Result<Self> {
+    pub(crate) fn start(
+        base: &Base,
+        live: &Arc<LiveService>,
+        shards: &[ShardHandle],
+        live_api: &LiveApi,
+        chat: &Chat,
+    ) -> anyhow::Result<Self> {
+        let settings = &base.config.library_settings();
         settings.check()?;
-        let Parts { log, mesh, store, api, keys, live, live_api, chat, shards } = parts;
-        let (access, data) = (Reloadable::new(settings.access()), settings.data.to_owned());
-        let context = MediaContext { log, mesh, api, keys, access, data, is_dev: settings.is_dev };
+        let context = MediaContext {
+            log: base.log.clone(),
+            mesh: base.cluster.mesh(),
+            api: ApiState::clone(live_api),
+            keys: base.shared.keys.clone(),
+            access: Reloadable::new(settings.access()),
+            data: settings.data.to_owned(),
+            is_dev: settings.is_dev,
+        };
+        let (chat, shards) = (chat.clone(), shards.to_vec());
         let audience = Audience::start(&context, move || take_reactions(&chat));
         let workers = media_sandbox::Settings {
             folder: settings.data.join("work"),
@@ -116,11 +112,12 @@ impl MediaService {
             engines: settings.engines(),
         };
         let seconds = context.log.ticks(Duration::from_secs(1));
-        let css = Css::new(&context, &live, live_api);
+        let css = Css::new(&context, live, live_api.clone());
         Sandbox::start(workers, seconds, move || latency::forwarded(&shards))
             .and_then(|sandbox| {
-                Self::wire(settings, context, &store, &live, &sandbox, audience, css)
+                Self::wire(settings, context, &base.store, live, &sandbox, audience, css)
             })
+            .inspect(|library| library.archive_events(&base.webhooks))
             .context("starting the media library")
     }
 
@@ -205,30 +202,6 @@ impl MediaService {
         })
     }
 
-    /// The REST API.
-    #[must_use]
-    pub(crate) fn endpoints(&self) -> Endpoints<()> {
-        let all = [
-            self.library.endpoints(),
-            self.ingest.endpoints(),
-            self.recordings.endpoints(),
-            self.playback.endpoints(),
-            self.tasks.endpoints(),
-            self.live_tasks.endpoints(),
-            self.failovers.endpoints(),
-            self.reruns.endpoints(),
-            self.pages.endpoints(),
-            self.compat.endpoints(),
-        ];
-        all.into_iter().fold(Endpoints::default(), Endpoints::merge)
-    }
-
-    /// Playback, the mirror, live captions, and the compatibility endpoint.
-    pub(crate) fn routes(&self) -> Router {
-        let viewers = self.playback.routes().merge(self.live_tasks.routes());
-        viewers.merge(self.mirror.clone()).merge(self.compat.routes())
-    }
-
     /// What finds assets, and what signs their URLs.
     pub(crate) fn assets(&self) -> (MediaContext, Library, Playback) {
         (self.context.clone(), self.library.clone(), self.playback.clone())
@@ -245,7 +218,7 @@ impl MediaService {
     }
 
     /// Lets the archive of events write to the library's buckets and folders.
-    pub(crate) fn archive_events(&self, webhooks: &Webhooks) {
+    fn archive_events(&self, webhooks: &Webhooks) {
         let sources = self.sources.clone();
         webhooks.write_archive_with(move |ArchiveObject { location, path, content }| {
             let sources = sources.clone();
@@ -258,34 +231,60 @@ impl MediaService {
         });
     }
 
-    /// Applies checked settings.
-    pub(crate) fn reload(&self, settings: &Settings<'_>) {
+    /// Applies the secrets, and who sees what.
+    pub(crate) fn set_access(&self, settings: &Settings<'_>) {
+        self.context.access.set(settings.access());
+    }
+}
+
+impl Part for MediaService {
+    type Settings = Config;
+
+    fn routes(&self) -> Routes {
+        let all = [
+            self.library.endpoints(),
+            self.ingest.endpoints(),
+            self.recordings.endpoints(),
+            self.playback.endpoints(),
+            self.tasks.endpoints(),
+            self.live_tasks.endpoints(),
+            self.failovers.endpoints(),
+            self.reruns.endpoints(),
+            self.pages.endpoints(),
+            self.compat.endpoints(),
+        ];
+        // Playback, live captions, the mirror, and the compatibility endpoint.
+        let viewers = self.playback.routes().merge(self.live_tasks.routes());
+        let protocols = viewers.merge(self.mirror.clone()).merge(self.compat.routes());
+        Routes::rest(all.into_iter().fold(Endpoints::default(), Endpoints::merge))
+            .with_protocol(protocols, &[])
+    }
+
+    fn reload(&self, config: Config) {
+        let settings = config.library_settings();
         self.playback.reload(&settings.library.play);
         self.classifier.reload(&settings.media.review);
         self.stream_reviews().reload(&settings.media.stream_review);
     }
 
-    /// Applies the secrets, and who sees what.
-    pub(crate) fn set_access(&self, settings: &Settings<'_>) {
-        self.context.access.set(settings.access());
-    }
-
-    /// Gives work back to other nodes, then waits for `live` to finish its recordings, and takes
-    /// those into the library.
-    pub(crate) async fn stop_around(&self, live: impl Future<Output = ()>) {
-        self.renditions.stop();
-        tokio::join!(
-            self.failovers.stop(),
-            self.reruns.stop(),
-            self.pages.stop(),
-            self.live_tasks.stop(),
-            self.tasks.stop(),
-            self.ingest.stop(),
-        );
-        live.await;
-        self.recordings.stop().await;
-        self.audience.stop();
-        tokio::join!(self.playback.stop(), self.library.stop());
+    /// Gives work back to other nodes, and later takes in the recordings that streams have
+    /// finished.
+    async fn stop(&self, stage: Stage) {
+        if stage == Stage::Tasks {
+            self.renditions.stop();
+            tokio::join!(
+                self.failovers.stop(),
+                self.reruns.stop(),
+                self.pages.stop(),
+                self.live_tasks.stop(),
+                self.tasks.stop(),
+                self.ingest.stop(),
+            );
+        } else if stage == Stage::Assets {
+            self.recordings.stop().await;
+            self.audience.stop();
+            tokio::join!(self.playback.stop(), self.library.stop());
+        }
     }
 }
 

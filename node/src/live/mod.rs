@@ -1,7 +1,6 @@
 //! The settings of the live streaming service, as the node's configuration gives them.
 
 pub(crate) mod listeners;
-pub(crate) mod rtmp_sessions;
 pub(crate) mod sign;
 
 use std::time::Duration;

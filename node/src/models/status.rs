@@ -13,8 +13,8 @@ use media_sandbox::{
 use platform_runtime::conditions::Condition;
 
 use crate::{
-    config::Config,
-    library::{LAUNCHER, MediaConfig},
+    config::{Config, library::MediaConfig},
+    library::LAUNCHER,
 };
 
 const FFMPEG_MISSING: Condition = Condition::new(

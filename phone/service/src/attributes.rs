@@ -25,10 +25,7 @@ const OWN_ATTRIBUTES: [&str; 8] = [
 
 /// Those of `attributes` that a back end may set on a participant: it may write back what it has
 /// read earlier. A participant who has the kind SIP from its token takes them all.
-///
-/// # Errors
-/// The rows cannot be read.
-pub async fn writable_attributes(
+pub(crate) async fn writable_attributes(
     log: &LogClient,
     room: &RoomName,
     identity: &Identity,

@@ -485,7 +485,7 @@ impl PhoneCall {
 
         let config = rule.room_config.clone().unwrap_or_default();
         let specs = config.agents.iter().cloned().filter_map(dispatch_spec).collect();
-        let settings = room_settings(config, &self.phone.node.room_policy.get().defaults);
+        let settings = room_settings(config, &self.phone.node.api.config.rooms.get().defaults);
         let specs = missing_specs(&self.phone.log.state().agents, room, specs);
         if !specs.is_empty() {
             // A join that will be refused must not start an agent.

@@ -1,8 +1,8 @@
 //! The telephone. Each call is three tasks, so that none waits for what another needs: its `line`
 //! speaks SIP, its `audio` carries RTP, and the `call` itself waits for the log and the room.
 //!
-//! Codemap: `transport` sockets; `dispatch` a message to its call's `inbox`;
-//! `screening` which INVITEs begin
+//! Codemap: `part` its interface to the node, and `server_api` that to back ends; `transport`
+//! sockets; `dispatch` a message to its call's `inbox`; `screening` which INVITEs begin
 //! one; `refusals` and `attempts` those that do not; `api` trunks, rules, dialling and transfer;
 //! `options` what they say about a call; `routes` the list of calls; `orphans` the calls of lost
 //! nodes; `registrations` at carriers; `peers` questions to other nodes; `inbound` and `outbound`
@@ -38,6 +38,7 @@ mod member;
 mod options;
 mod orphans;
 mod outbound;
+mod part;
 mod party;
 mod peers;
 mod ports;
@@ -50,6 +51,7 @@ mod routes;
 mod rpc;
 mod rule_egress;
 mod screening;
+mod server_api;
 mod service;
 mod telemetry;
 mod traces;
@@ -58,13 +60,10 @@ mod workers;
 
 pub use self::{
     api::{Described, SipError},
-    attributes::writable_attributes,
     authorities::Authorities,
     config::{SipConfig, SipConfigError},
+    part::Telephone,
     prompts::Prompts,
-    routes::endpoints,
-    rpc::BackEndRpcs,
-    rule_egress::{EgressMaker, RoomEgresses},
-    service::{PhoneParts, PhoneService, disabled},
+    service::{PhoneParts, PhoneService},
     telemetry::zero_metrics,
 };

@@ -349,7 +349,7 @@ impl PhoneCall {
         };
         let delivery = Delivery::Reliable;
         if let Ok(sent) = data::rewrite(&packet.encode_to_vec(), delivery, sender)
-            && !self.phone.node.back_end_rpcs.answer(&sent.to, &sent.payload)
+            && !self.phone.node.api.back_end_rpcs.answer(&sent.to, &sent.payload)
         {
             self.tell_room(SessionMessage::Data {
                 delivery,

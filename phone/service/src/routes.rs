@@ -120,8 +120,7 @@ impl axum::extract::FromRef<SipApi> for ApiState {
 }
 
 /// The telephone's REST API, which a node without one serves too.
-#[must_use]
-pub fn endpoints(api: RoomsApi, phone: Option<PhoneService>) -> Endpoints<()> {
+pub(crate) fn endpoints(api: RoomsApi, phone: Option<PhoneService>) -> Endpoints<()> {
     let own = Endpoints::default().serve(LIST, list).serve(TRACE, trace);
     dial_in::endpoints(own).with_state(SipApi { api, phone })
 }
@@ -196,7 +195,7 @@ async fn trace(
     PathParameters(id): PathParameters<String>,
     _: ApiRequest<ApiCaller>,
 ) -> Result<Json<SipTrace>, Error> {
-    let PhoneService(phone, _) = state.phone.as_ref().ok_or_else(crate::disabled)?;
+    let PhoneService(phone, _) = state.phone.as_ref().ok_or_else(crate::service::disabled)?;
     let found = if id.len() > ID_BYTES_MAX {
         None
     } else if id.starts_with("SCL_") {

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use bytes::Bytes;
 use livekit_protocol::{self as pb, data_packet::Value, rpc_response};
 use phone_core::message::Headers;
 use proto::{grant::ParticipantKind, id::Identity};
@@ -44,15 +43,6 @@ const PROTOCOL_HEADERS: [&str; 16] = [
     "session-expires",
     "supported",
 ];
-
-/// The calls of `PerformRpc` that wait on this node, each under a made-up identity.
-pub trait BackEndRpcs: Send + Sync {
-    /// Whether this identity is that of such a call.
-    fn has_caller(&self, identity: &Identity) -> bool;
-
-    /// Hands a data packet to the call that it is addressed to, and says whether there is one.
-    fn answer(&self, to: &[Identity], packet: &Bytes) -> bool;
-}
 
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -110,7 +100,7 @@ impl PhoneCall {
 
         let kind = state.rooms.participant(room, sender).map(|participant| participant.kind);
         !is_meeting
-            || self.phone.node.back_end_rpcs.has_caller(sender)
+            || self.phone.node.api.back_end_rpcs.has_caller(sender)
             || kind == Some(ParticipantKind::Agent)
             || state.host_roles(room, sender).is_any()
     }

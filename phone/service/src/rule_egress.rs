@@ -7,15 +7,15 @@
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use cluster_http::{Error, Provenance};
-use futures_util::future::BoxFuture;
 use livekit_protocol as pb;
 use platform_auth::KeyGrant;
 use platform_runtime::conditions::Condition;
 use prost::Message as _;
 use proto::id::RoomName;
+use rooms_routes::EgressMaker;
 use state_telephony::trunks::SipEntry;
 
-use crate::{PhoneService, service::Phone};
+use crate::service::Phone;
 
 const SEALED_FOR: &str = "sip rule egress";
 /// Keys, operators and rules change in several ways, of which a reload has no event.
@@ -26,25 +26,6 @@ const NOT_RECORDING: Condition = Condition::new(
     "Its calls go on unrecorded. Check its outputs, and replace the whole rule with an API key that may record.",
     "/docs/reference/calls.html#how-trunks-and-rules-are-matched",
 );
-
-/// The part of a node that starts the egresses of rooms.
-pub trait RoomEgresses: Send + Sync {
-    /// Has an open room start them, unless it does so already. A failure is logged and counted,
-    /// and its cause returned.
-    fn start(
-        &self,
-        maker: EgressMaker,
-        room: RoomName,
-        wanted: pb::RoomEgress,
-    ) -> BoxFuture<'_, Result<(), String>>;
-}
-
-/// On whose behalf a rule starts egresses.
-#[derive(Clone, Debug)]
-pub struct EgressMaker {
-    pub api_key: String,
-    pub provenance: Provenance,
-}
 
 /// What a stored description has beyond LiveKit's message.
 #[derive(Clone, prost::Message)]
@@ -69,19 +50,6 @@ pub(crate) struct RuleEgress {
     api_key: String,
     #[prost(bytes = "vec", tag = "3")]
     provenance: Vec<u8>,
-}
-
-impl PhoneService {
-    /// Lets dispatch rules start egresses. Only the first call counts.
-    pub fn set_egresses(&self, egresses: Arc<dyn RoomEgresses>) {
-        self.0.egresses.get_or_init(|| Arc::downgrade(&egresses));
-        // They hold the telephone in turn, so only a task that ends with it may hold them.
-        let phone = Arc::clone(&self.0);
-        self.0.spawn(async move {
-            let _held = egresses;
-            phone.keep_checking_egresses().await;
-        });
-    }
 }
 
 impl Phone {
@@ -121,11 +89,11 @@ impl Phone {
                 return;
             }
         };
-        let Some(egresses) = self.egresses.get().and_then(std::sync::Weak::upgrade) else { return };
+        let egresses = Arc::clone(&self.node.egresses);
 
         let (rule, room) = (rule.to_owned(), room.clone());
         self.spawn(async move {
-            match egresses.start(maker, room, wanted).await {
+            match egresses.try_start("a dispatch rule", maker, room, Ok(wanted)).await {
                 Ok(()) => NOT_RECORDING.clear(&rule),
                 Err(cause) => NOT_RECORDING.occurred(&rule, not_recording(&rule, &cause)),
             }
@@ -155,7 +123,7 @@ impl Phone {
     }
 
     /// Tells operators of rules that cannot record, before a call goes unrecorded.
-    async fn keep_checking_egresses(&self) {
+    pub(crate) async fn keep_checking_egresses(&self) {
         let mut reported = BTreeSet::new();
         loop {
             tokio::time::sleep(CHECK_EVERY).await;

@@ -23,8 +23,7 @@ use platform_outbound::is_private;
 use platform_runtime::spawn;
 use proto::error::{ErrorCode, NodeError};
 use rooms_control::{IngressRequest, TapRequest};
-use rooms_routes::RoomsApi;
-use rooms_signal::node_api::{RoomPolicy, RoomsClient};
+use rooms_routes::{AutoEgresses, RoomsApi};
 use sfu_shard::ShardHandle;
 use state_telephony::{
     sip_calls::CallLimits,
@@ -34,21 +33,10 @@ use tokio::{sync::mpsc, time::timeout};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
-    Authorities, BackEndRpcs, SipConfig,
-    attempts::Attempts,
-    call::CallHandle,
-    challenges::{self, Challenges},
-    credentials::RegisteredAccount,
-    findings::InboundFailures,
-    orphans, peers,
-    ports::Ports,
-    refusals::Refusals,
-    registration_states::RegistrationStates,
-    registrations,
-    resolver::SrvResolver,
-    traces::Traces,
-    transport::Sockets,
-    workers::Workers,
+    Authorities, SipConfig, attempts::Attempts, call::CallHandle, challenges,
+    challenges::Challenges, credentials::RegisteredAccount, findings::InboundFailures, orphans,
+    peers, ports::Ports, refusals::Refusals, registration_states::RegistrationStates,
+    registrations, resolver::SrvResolver, traces::Traces, transport::Sockets, workers::Workers,
 };
 
 /// How long a stopping node waits for the responses to its BYEs.
@@ -60,8 +48,8 @@ const READ_AGAIN_AFTER: Duration = Duration::from_millis(200);
 pub struct PhoneParts {
     /// Admission, and the state of all routes.
     pub api: RoomsApi,
-    pub rooms: RoomsClient,
-    pub room_policy: Reloadable<RoomPolicy>,
+    /// Starts the egresses of dispatch rules.
+    pub egresses: Arc<dyn AutoEgresses>,
     /// The section as of the last reload, for its limits, prefixes and registrations.
     pub reloaded: Reloadable<SipConfig>,
     /// The values that `sip.secret` has had in this cluster, the oldest first.
@@ -70,7 +58,6 @@ pub struct PhoneParts {
     pub shards: Vec<ShardHandle>,
     pub taps: mpsc::Sender<TapRequest>,
     pub sessions: mpsc::Sender<IngressRequest>,
-    pub back_end_rpcs: Arc<dyn BackEndRpcs>,
     /// The program `stoa-mixer`.
     pub worker: PathBuf,
     pub prompts: crate::Prompts,
@@ -102,7 +89,6 @@ pub(crate) struct Phone {
     pub(crate) sockets: Sockets,
     pub(crate) ports: Ports,
     pub(crate) workers: Workers,
-    pub(crate) egresses: std::sync::OnceLock<std::sync::Weak<dyn crate::RoomEgresses>>,
     /// Trunks and rules, so that an INVITE costs no read; `None` until they are read.
     pub(crate) entries: Mutex<Option<Arc<[SipEntry]>>>,
     /// Held while they are read, so that an older reading does not replace a newer one.
@@ -136,7 +122,6 @@ impl PhoneService {
             log: node.api.log.clone(),
             secret: Secret::from(&config.secret),
             workers: Workers::new(node.worker.clone()),
-            egresses: std::sync::OnceLock::new(),
             traces: Traces::new(node.api.log.clone(), config.messages_kept_s),
             srv: SrvResolver::new(&config.name_servers),
             config,
@@ -168,6 +153,8 @@ impl PhoneService {
         let follower = Arc::clone(&phone);
         phone.spawn(async move { follower.follow_limits().await });
         phone.spawn(registrations::assign(Arc::clone(&phone)));
+        let checker = Arc::clone(&phone);
+        phone.spawn(async move { checker.keep_checking_egresses().await });
         Ok(Self(phone, Reach::Everything))
     }
 
@@ -178,7 +165,7 @@ impl PhoneService {
     }
 
     /// Hangs up every call, and closes the listeners.
-    pub async fn stop(&self) {
+    pub(crate) async fn stop(&self) {
         self.0.hang_up.cancel();
         self.0.dialogs.close();
         let _ = timeout(STOPS_WITHIN, self.0.dialogs.wait()).await;
@@ -193,8 +180,7 @@ impl fmt::Debug for PhoneService {
 }
 
 /// The refusal of a node without `[sip]`.
-#[must_use]
-pub fn disabled() -> Error {
+pub(crate) fn disabled() -> Error {
     NodeError::new(
         ErrorCode::SipDisabled,
         "the telephone is off on this node; sip.secret turns it on",

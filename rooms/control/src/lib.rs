@@ -51,7 +51,10 @@ mod taps;
 mod tick;
 mod track_timeout;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap, VecDeque},
+    sync::Arc,
+};
 
 use cluster_log::{LogClient, Subscription};
 use platform_auth::Reloadable;
@@ -62,12 +65,9 @@ use proto::{
     room::{LeaveReason, RoomCommand},
     time::LogTime,
 };
-use rooms_signal::{
-    node_api::{
-        AdminAnswer, ControlLoopRequest, Join, JoinedSession, Leave, Migration, Reply, RoomPolicy,
-        SessionEvent,
-    },
-    open_rooms::OpenRooms,
+use rooms_signal::node_api::{
+    AdminAnswer, ControlLoopRequest, Join, JoinedSession, Leave, Migration, Reply, RoomObserver,
+    RoomPolicy, SessionEvent,
 };
 use rooms_webhooks::Webhooks;
 use sfu_shard::ShardHandle;
@@ -103,8 +103,8 @@ pub struct ControlParts {
     pub requests: mpsc::Receiver<ControlLoopRequest>,
     /// The webhook sender.
     pub webhooks: Webhooks,
-    /// The open rooms, shared with chat.
-    pub calls: OpenRooms,
+    /// Chat, which follows the open rooms.
+    pub calls: Arc<dyn RoomObserver>,
     /// Defaults and rules of rooms.
     pub room_policy: Reloadable<RoomPolicy>,
     /// Where clients are told to send media, in words for operators.
@@ -216,7 +216,7 @@ struct Control {
     updates: Subscription<Rooms, Continuation>,
     shards: Vec<ShardHandle>,
     webhooks: Webhooks,
-    calls: OpenRooms,
+    calls: Arc<dyn RoomObserver>,
     room_policy: Reloadable<RoomPolicy>,
     sessions: BTreeMap<ParticipantSid, LocalParticipant>,
     index: ControlIndex,
@@ -364,7 +364,7 @@ impl Control {
 
     /// Publishes the set of open rooms to chat.
     fn publish_open_rooms(&self) {
-        self.calls.replace_all(self.rooms().rooms().map(|room| room.name));
+        self.calls.replace_all(self.rooms().rooms().map(|room| room.name).collect());
     }
 
     /// The rooms, never ahead of the events that were handled.

@@ -24,7 +24,7 @@ const LIST: Endpoint<ApiCaller> = Endpoint::get(
 #[derive(Clone)]
 struct AgentsState {
     api: ApiState,
-    service: Option<AgentService>,
+    service: AgentService,
 }
 
 impl FromRef<AgentsState> for ApiState {
@@ -33,7 +33,7 @@ impl FromRef<AgentsState> for ApiState {
     }
 }
 
-pub(super) fn endpoints(api: ApiState, service: Option<AgentService>) -> Endpoints<()> {
+pub(super) fn endpoints(api: ApiState, service: AgentService) -> Endpoints<()> {
     Endpoints::<AgentsState>::default().serve(LIST, list).with_state(AgentsState { api, service })
 }
 
@@ -41,7 +41,7 @@ async fn list(
     State(AgentsState { api, service }): State<AgentsState>,
     _: ApiRequest<ApiCaller>,
 ) -> Result<ProtoJson<pb::Agents>, Error> {
-    let workers = service.ok_or(Error::Unsupported("agents"))?.workers().await?;
+    let workers = service.workers().await?;
     let state = api.log.state();
     let agents = &state.agents;
     let now = api.log.log_time();

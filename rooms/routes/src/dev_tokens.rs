@@ -8,20 +8,20 @@ use axum::{
 };
 use cluster_http::{
     Error,
-    endpoint::{Anonymous, ApiRequest, Content, Endpoint, Reply, Unread},
+    endpoint::{Anonymous, ApiRequest, Content, Endpoint, Endpoints, Reply, Unread},
+    own_url,
 };
 use platform_auth::{Token, VideoGrant};
 use proto::{error::ErrorCode, id::RoomName, room::model::NAME_BYTES_MAX};
-use rooms_routes::own_url;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::GatewayState;
+use crate::api::RoomsApi;
 
 /// How long a token is valid. Tokens are refreshed during the call.
 const VALID_SECS: u64 = 6 * 60 * 60;
 
-pub(super) const ISSUE: Endpoint<Anonymous> = Endpoint::post(
+const ISSUE: Endpoint<Anonymous> = Endpoint::post(
     "/v1/token",
     Anonymous::PUBLIC,
     "Issues a token for a room or for the console to any caller. It exists only with --dev.",
@@ -31,7 +31,7 @@ pub(super) const ISSUE: Endpoint<Anonymous> = Endpoint::post(
 
 /// A request for a demo token.
 #[derive(Debug, Deserialize, JsonSchema)]
-pub(super) struct DemoTokenRequest {
+struct DemoTokenRequest {
     #[serde(default)]
     room: String,
     #[serde(default)]
@@ -48,14 +48,18 @@ pub(super) struct DemoTokenRequest {
 
 /// An issued demo token.
 #[derive(Debug, Serialize, JsonSchema)]
-pub(super) struct DemoToken {
+struct DemoToken {
     token: String,
     url: String,
 }
 
+pub(crate) fn endpoints(api: RoomsApi) -> Endpoints<()> {
+    Endpoints::default().serve(ISSUE, issue).with_state(api)
+}
+
 /// Issues a token to any caller, in `--dev`; otherwise there is no such resource.
-pub(super) async fn issue(
-    State(shared): State<GatewayState>,
+async fn issue(
+    State(shared): State<RoomsApi>,
     request: ApiRequest<Anonymous, Unread>,
 ) -> Result<Reply<Json<DemoToken>>, Error> {
     let url = own_url("ws", &request.parts.headers);
@@ -75,7 +79,7 @@ pub(super) async fn issue(
         let is_host = !request.host_if_first || is_first(&shared, &request);
         participant(request, is_host, expires_at)?
     };
-    let token = shared.config.keys.sign(None, &token).map_err(|error| {
+    let token = shared.keys.sign(None, &token).map_err(|error| {
         // No finding: the client gets the error.
         tracing::error!(%error, "a token for the page cannot be signed");
         Error::Internal
@@ -97,7 +101,7 @@ fn operator(expires_at: u64) -> Token {
 }
 
 /// Whether nobody else is in the room, or in one of its breakout rooms.
-fn is_first(shared: &GatewayState, request: &DemoTokenRequest) -> bool {
+fn is_first(shared: &RoomsApi, request: &DemoTokenRequest) -> bool {
     let state = shared.log.state();
     let room = RoomName::from(request.room.as_str());
     let mut present = state.meeting(&room).rooms().flat_map(|room| state.rooms.participants(room));

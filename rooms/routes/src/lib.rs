@@ -1,12 +1,21 @@
-//! The REST routes of calls under `/v1/`, and the checks that they share with signalling, the
-//! server API and WHIP.
+//! Calls as clients and back ends reach them: signalling, WHIP and WHEP, the server API and the
+//! REST routes. [`Calls`] is their part of the node.
 //!
-//! It listens on no port: the gateway serves its [`endpoints`]. A capability is a module with an
-//! entry in `CAPABILITIES`; [`cluster_http::endpoint`] says how a route is declared.
+//! It listens on no port and touches no media. It checks tokens and limits, and translates the
+//! protocols of clients into the requests of [`rooms_signal::node_api`] and their events back. The
+//! state of a session (its socket, the client's track ids) is rebuilt when the client rejoins.
+//! Requests go to the control loop over one bounded queue, and each session listens on a bounded
+//! queue of its own. Tokens, join requests and the contents of messages are never logged.
 //!
-//! Codemap: [`RoomsApi`] the handlers' state, the check of admission, and the wait for tracks;
-//! `admissions` locks, waiting rooms, invite links and breakout rooms; `agents` their workers and
-//! jobs; `board` whiteboards; `call_history`; `notes` pinned notes; `polls`; `private_messages`.
+//! A capability of the REST API is a module with an entry in `CAPABILITIES` in `part`;
+//! [`cluster_http::endpoint`] says how a route is declared.
+//!
+//! Codemap: `part`; `config`; [`RoomsApi`] the state that other parts share, the check of
+//! admission, and the wait for tracks; `links` what calls need of those parts, and `state` both
+//! together; `livekit` signalling, and `sessions` its registry; [`whip`]; `server_api`;
+//! `dev_tokens` for `--dev`. The REST routes: `admissions` locks, waiting rooms, invite links and
+//! breakout rooms; `agents` the list of their jobs, and `agent_workers` who runs those; `board`
+//! whiteboards; `call_history`; `notes` pinned notes; `polls`; `private_messages`.
 
 mod admissions;
 pub mod agent_workers;
@@ -14,37 +23,26 @@ mod agents;
 mod api;
 mod board;
 mod call_history;
+mod config;
+mod dev_tokens;
+mod links;
+mod livekit;
 mod notes;
-mod own_url;
+mod part;
 mod polls;
 mod private_messages;
-
-use cluster_http::{ApiState, endpoint::Endpoints};
+mod server_api;
+mod sessions;
+mod state;
+pub mod whip;
 
 pub use self::{
     admissions::{AccountKnock, knock_as_account, require_host, sign_link},
-    api::RoomsApi,
-    board::slides::{SlideStore, slide_endpoints},
-    own_url::own_url,
+    api::{BackEndRpcs, RoomsApi},
+    board::slides::SlideStore,
+    config::{CallConfig, IceServer, IceServers, TurnIssuer},
+    links::{AttributeGuard, AutoEgresses, CallLinks, EgressMaker},
+    livekit::join::AdmittedJoin,
+    part::Calls,
+    state::CallState,
 };
-use crate::agent_workers::AgentService;
-
-/// Adds the endpoints of one capability.
-type Capability = fn(Endpoints<RoomsApi>) -> Endpoints<RoomsApi>;
-
-const CAPABILITIES: &[Capability] = &[
-    admissions::endpoints,
-    board::endpoints,
-    call_history::endpoints,
-    notes::endpoints,
-    polls::endpoints,
-    private_messages::endpoints,
-];
-
-/// Every route of calls but those of slides. `agents` is `None` if the node serves no workers.
-#[must_use]
-pub fn endpoints(api: RoomsApi, agents: Option<AgentService>) -> Endpoints<()> {
-    let of_agents = agents::endpoints(ApiState::clone(&api), agents);
-    let endpoints = CAPABILITIES.iter().fold(Endpoints::default(), |endpoints, add| add(endpoints));
-    endpoints.with_state(api).merge(of_agents)
-}

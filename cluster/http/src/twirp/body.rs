@@ -17,7 +17,7 @@ const TWIRP_VERSION: &str = "twirp-version";
 
 /// How a body is written. The answer is written like the request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Form {
+pub enum Form {
     /// protojson.
     Json,
     /// The same for clients made from the schema, some of which refuse a field in two spellings.
@@ -31,7 +31,7 @@ impl Form {
     ///
     /// # Errors
     /// `bad_route` for any other media type, as the API's protocol has it.
-    pub(super) fn of(headers: &HeaderMap) -> Result<Self, TwirpError> {
+    pub fn of(headers: &HeaderMap) -> Result<Self, TwirpError> {
         let kind = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
         let essence = kind.unwrap_or_default().split(';').next().unwrap_or_default().trim();
         if essence.eq_ignore_ascii_case("application/json") {
@@ -50,7 +50,7 @@ impl Form {
     ///
     /// # Errors
     /// `malformed`, saying where the body fails.
-    pub(super) fn read<M: Message + Default + DeserializeOwned>(
+    pub fn read<M: Message + Default + DeserializeOwned>(
         self,
         body: &[u8],
     ) -> Result<M, TwirpError> {
@@ -67,7 +67,7 @@ impl Form {
     ///
     /// # Errors
     /// `internal`, when the message has no JSON form.
-    pub(super) fn write<M: Message + Serialize>(self, message: &M) -> Result<Response, TwirpError> {
+    pub fn write<M: Message + Serialize>(self, message: &M) -> Result<Response, TwirpError> {
         self.write_as(Shape::Other, message)
     }
 
@@ -75,7 +75,7 @@ impl Form {
     ///
     /// # Errors
     /// `internal`, when the message has no JSON form.
-    pub(super) fn write_as<M: Message + Serialize>(
+    pub fn write_as<M: Message + Serialize>(
         self,
         shape: Shape,
         message: &M,

@@ -6,10 +6,10 @@ use axum::{
     http::{HeaderValue, StatusCode, header},
     response::{IntoResponse, Response},
 };
-use cluster_http::{Error, error::status_of};
-use proto::error::{ErrorCode, Retry};
-use rooms_signal::node_api::NodeError;
+use proto::error::{ErrorCode, NodeError, Retry};
 use serde::Serialize;
+
+use crate::{Error, error::status_of};
 
 /// Longest text of a parser that is repeated in a message.
 const DETAIL_BYTES_MAX: usize = 200;
@@ -17,7 +17,7 @@ const DETAIL_BYTES_MAX: usize = 200;
 /// The API's own codes, each with its HTTP status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum TwirpCode {
+pub enum TwirpCode {
     /// A field has a value that cannot be used.
     InvalidArgument,
     /// The body could not be read.
@@ -49,7 +49,7 @@ pub(super) enum TwirpCode {
 impl TwirpCode {
     /// The HTTP status.
     #[must_use]
-    pub(super) const fn status(self) -> StatusCode {
+    pub const fn status(self) -> StatusCode {
         match self {
             Self::InvalidArgument | Self::Malformed => StatusCode::BAD_REQUEST,
             Self::DeadlineExceeded => StatusCode::REQUEST_TIMEOUT,
@@ -67,7 +67,7 @@ impl TwirpCode {
 
     /// The API's code for one of ours.
     #[must_use]
-    pub(super) const fn of(code: ErrorCode) -> Self {
+    pub const fn of(code: ErrorCode) -> Self {
         match code {
             // Clients of this API expect 401 for missing grants as well; the message names the
             // grant.
@@ -140,18 +140,20 @@ impl TwirpCode {
 /// An error on its way out.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, thiserror::Error)]
 #[error("{msg}")]
-pub(super) struct TwirpError {
+pub struct TwirpError {
     /// The API's code.
-    pub(super) code: TwirpCode,
+    pub code: TwirpCode,
     /// Human-readable cause and remedy.
-    pub(super) msg: String,
+    pub msg: String,
     /// `code` and `name` of our table, and `retry_after_ms` or `retry_node` where trying again
     /// makes sense.
-    pub(super) meta: BTreeMap<&'static str, String>,
+    pub meta: BTreeMap<&'static str, String>,
 }
 
 impl TwirpError {
-    pub(super) fn new(twirp: TwirpCode, code: ErrorCode, msg: String) -> Self {
+    /// An error without further `meta`.
+    #[must_use]
+    pub fn new(twirp: TwirpCode, code: ErrorCode, msg: String) -> Self {
         let meta =
             BTreeMap::from([("code", code.number().to_string()), ("name", code.name().to_owned())]);
         Self { code: twirp, msg, meta }
@@ -159,13 +161,13 @@ impl TwirpError {
 
     /// There is no such method, or it cannot be called like this.
     #[must_use]
-    pub(super) fn bad_route(msg: &str) -> Self {
+    pub fn bad_route(msg: &str) -> Self {
         Self::new(TwirpCode::BadRoute, ErrorCode::NotFound, msg.to_owned())
     }
 
     /// The body could not be read.
     #[must_use]
-    pub(super) fn malformed(detail: &str) -> Self {
+    pub fn malformed(detail: &str) -> Self {
         let end = detail.floor_char_boundary(DETAIL_BYTES_MAX);
         let detail = detail.get(..end).unwrap_or_default();
         let msg = format!("the request could not be read: {detail}");
@@ -174,19 +176,19 @@ impl TwirpError {
 
     /// A field has a value that cannot be used.
     #[must_use]
-    pub(super) fn invalid(msg: &str) -> Self {
+    pub fn invalid(msg: &str) -> Self {
         Self::new(TwirpCode::InvalidArgument, ErrorCode::MalformedRequest, msg.to_owned())
     }
 
     /// Known but not supported.
     #[must_use]
-    pub(super) fn unimplemented(msg: &str) -> Self {
+    pub fn unimplemented(msg: &str) -> Self {
         Self::new(TwirpCode::Unimplemented, ErrorCode::UnsupportedRequest, msg.to_owned())
     }
 
     /// An internal error; details are in the log only.
     #[must_use]
-    pub(super) fn internal() -> Self {
+    pub fn internal() -> Self {
         Self::from(Error::Internal)
     }
 }
@@ -220,5 +222,25 @@ impl IntoResponse for TwirpError {
         let body = serde_json::to_vec(&self).unwrap_or_default();
         let kind = HeaderValue::from_static("application/json");
         (self.code.status(), [(header::CONTENT_TYPE, kind)], body).into_response()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Error, ErrorCode, StatusCode, TwirpCode, TwirpError};
+
+    #[test]
+    fn every_code_but_internal_is_told_as_something_better_than_internal() {
+        for code in ErrorCode::ALL.iter().filter(|code| **code != ErrorCode::Internal) {
+            assert_ne!(TwirpCode::of(*code), TwirpCode::Internal, "{code}");
+        }
+    }
+
+    #[test]
+    fn retry_travels_in_meta() {
+        let error =
+            TwirpError::from(Error::RateLimited { after: std::time::Duration::from_secs(2) });
+        assert_eq!(error.code.status(), StatusCode::TOO_MANY_REQUESTS);
+        assert_eq!(error.meta["retry_after_ms"], "2000");
     }
 }

@@ -20,7 +20,7 @@ const MAPS: [&str; 7] = [
 
 /// What an answer is, as far as its missing fields are known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Shape {
+pub enum Shape {
     /// Nothing is missing.
     Other,
     Room,

@@ -67,6 +67,12 @@ impl TryFrom<String> for Network {
     }
 }
 
+impl From<Network> for IpNet {
+    fn from(network: Network) -> Self {
+        network.0
+    }
+}
+
 impl From<Network> for String {
     fn from(network: Network) -> Self {
         network.to_string()

@@ -4,10 +4,9 @@ use std::path::Path;
 
 use live_origin::StreamRegistry;
 use platform_runtime::spawn;
-use rooms_signal::streams::Playback;
 use sfu_shard::{Events, ShardHandle};
 
-use crate::{TranscoderLimits, live_to_rtp::Transcoders, whep::Whep};
+use crate::{TranscoderLimits, live_to_rtp::Transcoders, stream_api::Playback, whep::Whep};
 
 /// Serves an edge's streams over WebRTC. `mixer` is the program that transcodes.
 #[must_use]

@@ -30,7 +30,6 @@ use cluster_log::{
 use live_core::mp4::Mp4Demuxers;
 use live_origin::StreamRegistry;
 use proto::id::{NodeId, StreamName};
-use rooms_signal::streams::Pull;
 use state_machine::jobs::{self, Job, JobPolicy};
 
 pub(crate) use self::http::endpoints;
@@ -46,6 +45,7 @@ use self::{
 use crate::{
     saved_jobs,
     start_error::{StartError, doing},
+    stream_api::Pull,
 };
 
 /// A file of URLs by stream, which is imported into the log and then removed.

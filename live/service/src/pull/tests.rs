@@ -10,11 +10,11 @@ use live_core::{
 };
 use live_origin::{Hls, StreamRegistry, hls, http, registry, rtmp};
 use proto::time::LogTime;
-use rooms_signal::streams::PullState;
 use tokio::net::TcpListener;
 
 use super::{Pulls, SealingKeys, StartResult, timed::TimedPulls};
 use crate::{
+    stream_api::PullState,
     testing::{memory_log, new_registry, send, until, within},
     timed::TimedTask,
 };

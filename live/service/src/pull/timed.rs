@@ -16,7 +16,6 @@ use proto::{
     id::StreamName,
     time::LogTime,
 };
-use rooms_signal::streams::PullState;
 use serde::{Deserialize, Serialize};
 use state_machine::{
     endings,
@@ -25,7 +24,10 @@ use state_machine::{
 use tokio::time::sleep;
 
 use super::{PullUrl, Pulls, seal::Sealed, worker::PullJob};
-use crate::timed::{self, TimedTask};
+use crate::{
+    stream_api::PullState,
+    timed::{self, TimedTask},
+};
 
 /// How often a task compares its pull with the clock, and so how late it may begin or end.
 const SETTLE_EVERY: Duration = Duration::from_secs(1);

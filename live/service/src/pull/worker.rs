@@ -12,7 +12,6 @@ use live_origin::{
 use parking_lot::Mutex;
 use platform_auth::Reloadable;
 use proto::id::StreamName;
-use rooms_signal::streams::{Pull, PullState};
 use serde::{Deserialize, Serialize};
 use state_machine::jobs::{JOBS_OF_KIND_MAX, Job, JobId, JobKind};
 use tokio::{
@@ -24,6 +23,7 @@ use super::{
     PullError, PullProgress, PullReader, PullUrl,
     seal::{Sealed, SealingKeys},
 };
+use crate::stream_api::{Pull, PullState};
 
 /// Faults are cut to this length: they may quote the other server.
 const FAULT_BYTES_MAX: usize = 1_024;

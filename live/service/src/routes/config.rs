@@ -4,7 +4,8 @@ use std::{path::PathBuf, sync::Arc};
 
 use platform_runtime::conditions::Condition;
 use proto::{egress::command::Quota, error::ErrorCode};
-use rooms_signal::streams::Origin;
+
+use crate::stream_api::Origin;
 
 const MIXER_MISSING: Condition = Condition::new(
     "mixerMissing",

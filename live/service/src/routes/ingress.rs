@@ -17,11 +17,13 @@ use proto::{
     id::RoomName,
     ingress::{Ingress, IngressAction, IngressParticipant, Input, State as Doing},
 };
-use rooms_signal::streams::StreamClient;
 
-use crate::routes::{
-    LiveApi,
-    api::ingress::{IngestUrl, ingress_id, stream_key},
+use crate::{
+    routes::{
+        LiveApi,
+        api::ingress::{IngestUrl, ingress_id, stream_key},
+    },
+    stream_api::StreamClient,
 };
 
 const ALL: &str = "/v1/rooms/{room}/ingress";

@@ -1,9 +1,9 @@
 //! The REST routes of live streams under `/v1/`, and the logic of egress and ingress that they
-//! share with the server API and WHIP.
+//! share with the server API.
 //!
-//! It listens on no port and touches no media: the gateway serves its [`endpoints`], and
-//! `live/service` carries out what they store. A capability is a module with an entry in
-//! `CAPABILITIES`; [`cluster_http::endpoint`] says how a route is declared.
+//! It listens on no port and touches no media: the rest of this crate carries out what they store.
+//! A capability is a module with an entry in `CAPABILITIES`; [`cluster_http::endpoint`] says how a
+//! route is declared.
 //!
 //! Codemap: [`LiveApi`] the handlers' state and the shared logic; `egress` with mixes and the list
 //! of streams; `ingress`; `links` between the hosts of two rooms; `targets` forwarding;
@@ -28,6 +28,7 @@ use std::sync::Arc;
 use cluster_http::endpoint::Endpoints;
 
 use self::audience::AudienceState;
+pub(crate) use self::posters::poster_endpoints;
 pub use self::{
     api::{
         LiveApi,
@@ -37,7 +38,6 @@ pub use self::{
     },
     audience::LiveChats,
     config::LiveConfig,
-    posters::poster_endpoints,
 };
 
 /// Adds the endpoints of one capability.
@@ -51,9 +51,8 @@ const CAPABILITIES: &[Capability] = &[
     targets::endpoints,
 ];
 
-/// Every route of this crate.
-#[must_use]
-pub fn endpoints(api: LiveApi, chats: Arc<dyn LiveChats>) -> Endpoints<()> {
+/// Every route of this module but those of posters.
+pub(crate) fn endpoints(api: LiveApi, chats: Arc<dyn LiveChats>) -> Endpoints<()> {
     let audience = AudienceState { api: api.clone(), chats };
     let of_audience = viewers::endpoints(stream_details::endpoints(Endpoints::default()));
     let endpoints = CAPABILITIES.iter().fold(Endpoints::default(), |endpoints, add| add(endpoints));

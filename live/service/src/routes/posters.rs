@@ -21,11 +21,13 @@ use platform_http::protojson::{ProtoJson, pb};
 use platform_runtime::spawn;
 use proto::{error::ErrorCode, id::StreamName};
 use rooms_routes::SlideStore;
-use rooms_signal::streams::StreamClient;
 use state_streams::stream_details::{self, StreamDetailsCommand, StreamDetailsDomain};
 use tokio::time::Instant;
 
-use crate::routes::{LiveApi, stream_details::HOST};
+use crate::{
+    routes::{LiveApi, stream_details::HOST},
+    stream_api::StreamClient,
+};
 
 /// The largest poster.
 const POSTER_BYTES_MAX: usize = 2 << 20;
@@ -73,8 +75,7 @@ impl FromRef<Posters> for ApiState {
 }
 
 /// The routes of the posters of streams.
-#[must_use]
-pub fn poster_endpoints(api: LiveApi, blobs: Arc<dyn SlideStore>) -> Endpoints<()> {
+pub(crate) fn poster_endpoints(api: LiveApi, blobs: Arc<dyn SlideStore>) -> Endpoints<()> {
     let endpoints = Endpoints::<Posters>::default().serve(UPLOAD, upload).serve(REMOVE, remove);
     endpoints.serve(DOWNLOAD, download).with_state(Posters { api, blobs })
 }

@@ -17,15 +17,15 @@ use live_core::url_signing::is_name;
 use platform_http::protojson::{ProtoJson, pb};
 use proto::{error::ErrorCode, id::StreamName, store::View, time::LogTime};
 use reqwest::Url;
-use rooms_signal::streams::StreamClient;
 use state_streams::{
     stream_details::{self, StreamDetails, StreamDetailsCommand, StreamDetailsDomain},
     stream_sessions::{self, Session},
 };
 use tokio::time::Instant;
 
-use crate::routes::{
-    LiveApi, api::viewing::Viewer, audience::AudienceState, viewer_tokens as tokens,
+use crate::{
+    routes::{LiveApi, api::viewing::Viewer, audience::AudienceState, viewer_tokens as tokens},
+    stream_api::StreamClient,
 };
 
 const DETAILS: &str = "/v1/streams/{stream}/details";
@@ -70,10 +70,7 @@ pub(super) fn endpoints(endpoints: Endpoints<AudienceState>) -> Endpoints<Audien
 
 impl LiveApi {
     /// The title of a stream, which may be empty, for a client that may play it.
-    ///
-    /// # Errors
-    /// The client may not, or asks too often.
-    pub async fn title_for_viewer(
+    pub(crate) async fn title_for_viewer(
         &self,
         stream: &StreamName,
         request: &Parts,

@@ -9,10 +9,12 @@ use live_core::url_signing::is_name;
 use platform_auth::{Claims, invite_link};
 use platform_http::protojson::{ProtoJson, pb};
 use proto::{egress::model::is_off_air, id::StreamName, room::command::RevokedTokens};
-use rooms_signal::streams::Signatures;
 use state_streams::stream_details;
 
-use crate::routes::{LiveApi, api::egress::Host, viewers::sign};
+use crate::{
+    routes::{LiveApi, api::egress::Host, viewers::sign},
+    stream_api::Signatures,
+};
 
 /// The longest life of a signature, in seconds.
 const SIGNED_S_MAX: u64 = 366 * 86_400;

@@ -25,12 +25,14 @@ use proto::{
     room::model::NAME_BYTES_MAX,
     time::LogTime,
 };
-use rooms_signal::streams::StreamClient;
 use serde_json::json;
 use state_streams::{stream_bans, stream_details};
 use tokio::time::Instant;
 
-use crate::routes::{LiveApi, audience::AudienceState, viewer_tokens as tokens};
+use crate::{
+    routes::{LiveApi, audience::AudienceState, viewer_tokens as tokens},
+    stream_api::StreamClient,
+};
 
 /// How long after its expiry a pass still gives its identity to the next one.
 const IDENTITY_KEPT_MS: u64 = 30 * 86_400_000;

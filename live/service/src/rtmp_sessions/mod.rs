@@ -28,39 +28,16 @@ mod view;
 
 use std::{path::PathBuf, sync::Arc};
 
-use axum::http::request;
-use cluster_http::{ApiState, Caller, Error};
+use cluster_http::ApiState;
 use cluster_mesh::Mesh;
-use futures_util::future::BoxFuture;
 use live_origin::{StreamRegistry, supervisor::TranscoderPool};
 use rooms_control::{IngressRequest, TapRequest};
-use rooms_signal::node_api::{Join, SessionEvent};
 use serde::{Deserialize, Serialize};
 use sfu_shard::ShardHandle;
 use tokio::sync::{Semaphore, mpsc};
 
 use self::{feed::Feeds, keys::KeyTable, quota::QuotaTable};
 use crate::{Parts, Settings, egress};
-
-/// Admits the bearer of a request's token to its room. The session's events go into the queue.
-pub type Admission = Arc<
-    dyn Fn(
-            request::Parts,
-            mpsc::Sender<SessionEvent>,
-        ) -> BoxFuture<'static, Result<AdmittedJoin, Error>>
-        + Send
-        + Sync,
->;
-
-/// A join that has passed the lock and the waiting room.
-pub struct AdmittedJoin {
-    /// The request for the control loop.
-    pub join: Join,
-    /// The bearer of the token.
-    pub caller: Caller,
-    /// What must succeed after the join, or the participant may not stay.
-    pub after_join: BoxFuture<'static, Result<(), Error>>,
-}
 
 /// How sessions reach the rooms, their media and the other nodes.
 #[derive(Clone)]

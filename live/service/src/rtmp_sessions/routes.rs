@@ -21,6 +21,7 @@ use proto::{
     room::Device,
 };
 use rooms_control::{IngressRequest, InjectedTrack};
+use rooms_routes::{AdmittedJoin, CallState};
 use rooms_signal::node_api::{Join, JoinedSession};
 use serde_json::{Map, Value};
 use tokio::{
@@ -29,9 +30,10 @@ use tokio::{
 };
 
 use super::{
-    Admission, AdmittedJoin, Refusal, RtmpSessions,
-    quota::{self, Resource},
-    session::{self, ClientRequest, RtmpMutes, SessionParts},
+    Refusal, RtmpSessions, quota,
+    quota::Resource,
+    session,
+    session::{ClientRequest, RtmpMutes, SessionParts},
     token::TokenRefresher,
     view::RtmpSession,
 };
@@ -85,17 +87,17 @@ const LEAVE: Endpoint<Anonymous> =
 #[derive(Clone)]
 struct SessionsApi {
     sessions: Arc<RtmpSessions>,
-    admission: Admission,
+    calls: CallState,
 }
 
 impl RtmpSessions {
-    pub(crate) fn endpoints(self: Arc<Self>, admission: Admission) -> Endpoints<()> {
+    pub(crate) fn endpoints(self: Arc<Self>, calls: CallState) -> Endpoints<()> {
         Endpoints::default()
             .serve(JOIN, join)
             .serve(VIEW, view)
             .serve(MUTE, mute)
             .serve(LEAVE, leave)
-            .with_state(SessionsApi { sessions: self, admission })
+            .with_state(SessionsApi { sessions: self, calls })
     }
 
     async fn enter(
@@ -132,7 +134,7 @@ impl RtmpSessions {
 
 /// If the client hangs up half way, the queue of events closes, and the participant leaves.
 async fn join(
-    State(SessionsApi { sessions, admission }): State<SessionsApi>,
+    State(SessionsApi { sessions, calls }): State<SessionsApi>,
     PathParameters(room): PathParameters<RoomName>,
     request: ApiRequest<Anonymous, Json<RtmpMutes>>,
 ) -> Result<Created<Json<RtmpSession>>, Error> {
@@ -152,7 +154,8 @@ async fn join(
     let base_url = sessions.base_url(&request.parts.headers)?;
     let (event_sender, events) = mpsc::channel(EVENTS_MAX);
     let (feed_sender, feeds) = mpsc::channel(FEEDS_MAX);
-    let AdmittedJoin { join, caller, after_join } = admission(request.parts, event_sender).await?;
+    let AdmittedJoin { join, caller, after_join } =
+        calls.admit_peerless(request.parts, event_sender).await?;
     let joined = sessions.enter(join, feed_sender).await?;
     after_join.await?;
     tracing::info!(%room, identity = caller.name(), participant = %joined.participant.sid, "RTMP session opened");

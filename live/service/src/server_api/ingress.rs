@@ -1,9 +1,6 @@
 //! Twirp `Ingress` service: streams by RTMP, by WHIP and from URLs, published into rooms.
 
-#[cfg(test)]
-mod tests;
-
-use live_service::routes::{IngestUrl, ingress_id, stream_key};
+use cluster_http::twirp::{Call, Outcome, TwirpError, room_name};
 use livekit_protocol as pb;
 use proto::{
     id::RoomName,
@@ -11,15 +8,13 @@ use proto::{
 };
 use rooms_signal::livekit::ingress;
 
-use super::{
-    error::TwirpError,
-    room::{Outcome, Rpc, room_name},
-};
+use super::Rpc;
+use crate::routes::{IngestUrl, ingress_id, stream_key};
 
 impl Rpc<'_> {
-    /// Reads the body for `method` and does it.
-    pub(super) async fn call_ingress(&self, method: &str, body: &[u8]) -> Outcome {
-        let form = self.form;
+    /// Reads the body for the call's method, and does it.
+    pub(super) async fn call_ingress(&self) -> Outcome {
+        let Call { method, form, body, .. } = *self.call;
         match method {
             "CreateIngress" => self.create_ingress(form.read(body)?).await,
             "UpdateIngress" => self.update_ingress(form.read(body)?).await,
@@ -42,9 +37,7 @@ impl Rpc<'_> {
                     "URL_INPUT does not support audio and video",
                 ));
             }
-            Ok(pb::IngressInput::UrlInput) => {
-                self.api.shared.live_api.url_input(&self.caller, request.url).await?
-            }
+            Ok(pb::IngressInput::UrlInput) => self.api.url_input(&self.caller, request.url).await?,
             Err(_) => return Err(TwirpError::unimplemented("this input_type is not supported")),
         };
         if request.participant_identity.is_empty() {
@@ -58,15 +51,13 @@ impl Rpc<'_> {
             label: request.name,
             enabled: request.enabled.unwrap_or(true),
         };
-        let shared = &self.api.shared;
         let id = ingress_id(rand::random());
-        self.show(&shared.live_api.create_ingress(&self.caller, id, input, guest).await?).await
+        self.show(&self.api.create_ingress(&self.caller, id, input, guest).await?).await
     }
 
     /// Empty fields stay as they are, as LiveKit has it.
     async fn update_ingress(&self, request: pb::UpdateIngressRequest) -> Outcome {
-        let shared = &self.api.shared;
-        let before = shared.live_api.ingress(&self.caller, &request.ingress_id)?;
+        let before = self.api.ingress(&self.caller, &request.ingress_id)?;
         let text = |new: String, old: String| if new.is_empty() { old } else { new };
         let old = before.guest;
         let guest = IngressParticipant {
@@ -79,12 +70,12 @@ impl Rpc<'_> {
         };
         self.caller.require_ingress(Some(&guest.room))?;
         let update = IngressAction::Update { guest: Box::new(guest) };
-        let changed = shared.live_api.change_ingress(&self.caller, before.id, update).await?;
+        let changed = self.api.change_ingress(&self.caller, before.id, update).await?;
         self.show(&changed.ok_or(cluster_http::Error::NotFound)?).await
     }
 
     async fn list_ingress(&self, request: pb::ListIngressRequest) -> Outcome {
-        let all = self.api.shared.live_api.ingresses(&self.caller)?;
+        let all = self.api.ingresses(&self.caller)?;
         let room = (!request.room_name.is_empty()).then(|| RoomName::from(request.room_name));
         let is_meant = |one: &Ingress| {
             let id = &request.ingress_id;
@@ -101,11 +92,10 @@ impl Rpc<'_> {
     }
 
     async fn delete_ingress(&self, request: pb::DeleteIngressRequest) -> Outcome {
-        let shared = &self.api.shared;
-        let ingress = shared.live_api.ingress(&self.caller, &request.ingress_id)?;
+        let ingress = self.api.ingress(&self.caller, &request.ingress_id)?;
         // Its session is forgotten with it.
         let mut info = self.info(&ingress).await?;
-        shared.live_api.change_ingress(&self.caller, ingress.id, IngressAction::Delete).await?;
+        self.api.change_ingress(&self.caller, ingress.id, IngressAction::Delete).await?;
 
         if let Some(state) = &mut info.state {
             state.status = pb::ingress_state::Status::EndpointInactive.into();
@@ -119,8 +109,8 @@ impl Rpc<'_> {
 
     async fn info(&self, ingress: &Ingress) -> Result<pb::IngressInfo, TwirpError> {
         let IngestUrl { url, key: stream_key } =
-            self.api.shared.live_api.ingest_url(&self.caller, self.headers, ingress).await?;
-        let session = self.api.shared.log.state().session_of_ingress(ingress);
+            self.api.ingest_url(&self.caller, &self.parts.headers, ingress).await?;
+        let session = self.api.log.state().session_of_ingress(ingress);
         let info = ingress::info(ingress, session.as_ref());
         Ok(pb::IngressInfo { url, stream_key, ..info })
     }

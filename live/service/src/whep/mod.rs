@@ -34,10 +34,7 @@ use proto::{
     error::{ErrorCode, Retry},
     id::{PeerId, ShardId, StreamName},
 };
-use rooms_signal::{
-    node_api::{NodeError, ViewerMessage},
-    streams::{Playback, StreamClient},
-};
+use rooms_signal::node_api::{NodeError, ViewerMessage};
 use sfu_shard::{
     Events, ShardHandle,
     api::{ShardCommand, ShardEvent},
@@ -49,7 +46,10 @@ use self::{
     viewer::Viewer,
     whip_publisher::WhipPublisher,
 };
-use crate::live_to_rtp::{State, Transcoders};
+use crate::{
+    live_to_rtp::{State, Transcoders},
+    stream_api::{Playback, StreamClient},
+};
 
 /// Peers and tracks from here on are ours; the control loop counts its own from 0.
 const FIRST: u64 = 1 << 48;

@@ -6,16 +6,12 @@
 //! with the same checks. A pattern such as `*` fits any path, so a path is taken only if it ends as
 //! those of a stream do, and begins as none of the node's own.
 
-use std::sync::Arc;
-
-use axum::{
-    extract::{Request, State},
-    http::Method,
-};
+use axum::{extract::Request, http::Method};
 use cluster_http::path_prefix::with_path;
 use live_core::{name_rules::ClientApp, url_signing::other_app};
+use rooms_routes::whip;
 
-use crate::whip::{self, host::StreamHost};
+use super::host::StreamHost;
 
 /// The first segments of the node's routes and of its pages' files, besides `whip` and `whep`. An
 /// edge keeps them free too, so that a URL means the same at both.
@@ -25,7 +21,7 @@ const OWN_ROOTS: &[&str] = &[
 ];
 
 /// Routes a request under an application as one under `live`.
-pub(crate) async fn resolve(State(host): State<Arc<dyn StreamHost>>, request: Request) -> Request {
+pub(super) fn resolve(host: &dyn StreamHost, request: Request) -> Request {
     let is_listed = |app: &str| host.playback().is_some_and(|streams| streams.has_application(app));
     let Some((app, path)) = split(request.method(), request.uri().path(), is_listed) else {
         return request;

@@ -19,11 +19,14 @@ use proto::{
     id::{NodeId, StreamName},
     media::Codec,
 };
+use rooms_routes::whip::{
+    MediaDirection, NOTHING_RETRY_AFTER, OfferRequest, PatchOutcome, TrickleRequest, created,
+    mint_id, restart_credentials, unacceptable, whep_error,
+};
 use rooms_signal::{
     node_api::{NodeError, ViewerMessage},
-    streams::StreamClient,
     whip::{
-        offer::{OFFER_BYTES_MAX, ice_of, is_refused, parse_offer, restarted},
+        offer::{ice_of, is_refused, restarted},
         sdpfrag::write_fragment,
     },
 };
@@ -32,10 +35,8 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-use super::{
-    MediaDirection, SDP, TrickleRequest, created, host::StreamHost,
-    negotiation::restart_credentials, refusal::NOTHING_RETRY_AFTER, session::PatchOutcome,
-};
+use super::host::StreamHost;
+use crate::stream_api::StreamClient;
 
 /// Codecs of live streams, independent of those configured for rooms.
 const CODECS: [Codec; 3] = [Codec::H264, Codec::Vp8, Codec::Opus];
@@ -47,7 +48,7 @@ pub(super) struct LiveState {
     viewers: Arc<Viewers>,
 }
 
-/// All stream viewers and publishers on this gateway; the node limits how many there are.
+/// All stream viewers and publishers on this server; the node limits how many there are.
 #[derive(Debug, Default)]
 struct Viewers(Mutex<BTreeMap<String, Arc<Viewer>>>);
 
@@ -80,7 +81,7 @@ pub(super) async fn watch(
     Path(stream): Path<String>,
     request: Request,
 ) -> Result<Response, Error> {
-    state.enter(MediaDirection::Whep, stream, request).await.map_err(super::whep_error)
+    state.enter(MediaDirection::Whep, stream, request).await.map_err(whep_error)
 }
 
 /// Begins to send.
@@ -118,28 +119,23 @@ impl LiveState {
         if direction == MediaDirection::Whep && !playback.admits(&stream, &who) {
             return Err(ErrorCode::StreamDenied.into());
         }
-        super::require_media_type(request.headers(), SDP)?;
-        let resource = request.uri().path().trim_end_matches('/').to_owned();
-        let body = super::read_body(request, OFFER_BYTES_MAX).await?;
-        let parsed = parse_offer(&body).map_err(super::malformed)?;
-        let parsed = super::prune_offer(direction, parsed, &CODECS)?;
-        // It was read as text a moment ago.
-        let offer = String::from_utf8(body).map_err(|_| Error::Internal)?;
+        let OfferRequest { resource, offer, parsed } =
+            OfferRequest::read(request, direction, &CODECS).await?;
         let messages = match direction {
             MediaDirection::Whep => playback.watch(&stream, &who).await.map_err(not_yet)?,
             MediaDirection::Whip => {
-                let origin = host.config().live.origin.as_ref().ok_or(Error::NotFound)?;
+                let origin = host.origin().ok_or(Error::NotFound)?;
                 origin.publish(&stream, &who).await?
             }
         };
         let answer = ask(host, &messages, offer.clone()).await?;
         if is_refused(&answer) {
-            return Err(super::unacceptable("the offer has none of the codecs of this stream"));
+            return Err(unacceptable("the offer has none of the codecs of this stream"));
         }
         let ice = Ice { offer, ufrag: parsed.ufrag, generation: 1 };
         let etag = ice.etag();
         let id = self.viewers.register(messages, ice, host.node());
-        let links = super::ice_servers::anonymous_headers(host)?;
+        let links = host.ice_links()?;
         created(links, &format!("{resource}/{id}"), &etag, answer)
     }
 }
@@ -204,7 +200,7 @@ async fn ask(
     let (reply, answer) = oneshot::channel();
     let sent = messages.send(ViewerMessage::Offer { sdp, reply }).await;
     sent.map_err(|_| Error::NotFound)?;
-    let answer = timeout(host.config().limits.answer_after_max, answer).await;
+    let answer = timeout(host.answer_after_max(), answer).await;
     Ok(answer.map_err(|_| Error::Overloaded)?.map_err(|_| Error::Draining)??)
 }
 
@@ -226,7 +222,7 @@ impl Viewers {
         ice: Ice,
         node: NodeId,
     ) -> String {
-        let id = super::resource::mint_id(node);
+        let id = mint_id(node);
         let (seat, left) = oneshot::channel();
         let (viewers, name, connection) = (Arc::clone(self), id.clone(), messages.clone());
         let viewer = Viewer { messages, ice: tokio::sync::Mutex::new(ice), _seat: seat };

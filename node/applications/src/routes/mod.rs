@@ -54,7 +54,7 @@ impl Customers {
 
 /// The routes of this crate.
 #[must_use]
-pub fn endpoints(api: &ApiState, registrar: &Registrar) -> Endpoints<()> {
+pub(crate) fn endpoints(api: &ApiState, registrar: &Registrar) -> Endpoints<()> {
     let all = usage::endpoints().merge(applications::endpoints()).merge(keys::endpoints());
     all.with_state(Customers { api: api.clone(), registrar: registrar.clone() })
 }

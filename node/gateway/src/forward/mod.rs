@@ -8,20 +8,16 @@
 mod tests;
 mod upstream;
 
-use std::{
-    collections::BTreeMap,
-    fmt,
-    net::SocketAddr,
-    sync::{Arc, OnceLock},
-    time::Duration,
-};
+use std::{collections::BTreeMap, fmt, net::SocketAddr, sync::Arc, time::Duration};
 
 use axum::http::Extensions;
 use cluster_http::{
     client_address,
+    forward::{ForwardError, Forwarder, Upstream, is_forwarded},
     handoff::{Handoff, Origin},
 };
 use cluster_mesh::{Channel, Mesh, NodeStream};
+use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use proto::id::NodeId;
 use tokio::{
@@ -30,7 +26,7 @@ use tokio::{
     time::timeout,
 };
 
-pub(crate) use self::upstream::Upstream;
+use self::upstream::MeshUpstream;
 
 /// Open requests and sockets to one node. Live streams and snapshots need the rest of the
 /// connection's 1 024 streams.
@@ -45,81 +41,64 @@ const ACKNOWLEDGE_WITHIN: Duration = Duration::from_millis(150);
 /// Two for the QUIC handshake, if there is no connection yet, and one for the acknowledgement.
 const ROUND_TRIPS: u32 = 3;
 
-/// Why a request was not forwarded.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum ForwardError {
-    #[error("the request is for this node, or was already forwarded")]
-    Refused,
-    #[error("the node does not answer forwarded requests")]
-    Unreachable,
-    #[error("too many forwarded requests are open")]
-    Full,
-}
-
-impl ForwardError {
-    fn count(&self) {
-        count(match self {
-            Self::Refused => "refused",
-            Self::Unreachable => "unreachable",
-            Self::Full => "full",
-        });
-    }
+fn count_error(error: &ForwardError) {
+    count(match error {
+        ForwardError::Refused => "refused",
+        ForwardError::Unreachable => "unreachable",
+        ForwardError::Full => "full",
+    });
 }
 
 fn count(outcome: &'static str) {
     metrics::counter!("stoa_gateway_forwards_total", "outcome" => outcome).increment(1);
 }
 
-/// Whether another node forwarded a request. No header can claim this.
-pub(crate) fn is_forwarded(extensions: &Extensions) -> bool {
-    matches!(extensions.get(), Some(Origin::Node))
-}
-
 /// The way to and from the other nodes' gateways.
-#[derive(Default)]
-pub(crate) struct Forwarder {
-    mesh: OnceLock<Mesh>,
+pub struct MeshForwarder {
+    mesh: Mesh,
     /// Only nodes that were connected get an entry.
     permits: Mutex<BTreeMap<NodeId, Arc<Semaphore>>>,
 }
 
-impl fmt::Debug for Forwarder {
+impl fmt::Debug for MeshForwarder {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Forwarder").finish_non_exhaustive()
+        f.debug_struct("MeshForwarder").finish_non_exhaustive()
     }
 }
 
-impl Forwarder {
-    /// Sets the mesh; the first one stays.
-    pub(crate) fn attach(&self, mesh: Mesh) {
-        self.mesh.get_or_init(|| mesh);
+impl Forwarder for MeshForwarder {
+    fn connect<'a>(
+        &'a self,
+        node: NodeId,
+        request: &'a Extensions,
+        patience: Option<Duration>,
+    ) -> BoxFuture<'a, Result<Box<dyn Upstream>, ForwardError>> {
+        let usual =
+            || ACKNOWLEDGE_WITHIN + self.mesh.round_trip(node).unwrap_or_default() * ROUND_TRIPS;
+        let patience = patience.unwrap_or_else(usual);
+        Box::pin(async move {
+            let opened = timeout(patience, self.open(node, request)).await;
+            opened.unwrap_or(Err(ForwardError::Unreachable)).inspect_err(count_error)
+        })
+    }
+}
+
+impl MeshForwarder {
+    /// The forwarder of the node that `mesh` links to the others.
+    #[must_use]
+    pub fn new(mesh: Mesh) -> Self {
+        Self { mesh, permits: Mutex::default() }
     }
 
-    /// Opens a stream for the request with these extensions, and gives up early. Cancel-safe.
-    pub(crate) async fn connect(
+    async fn open(
         &self,
         node: NodeId,
         request: &Extensions,
-    ) -> Result<Upstream, ForwardError> {
-        let round_trip = self.mesh.get().and_then(|mesh| mesh.round_trip(node));
-        let patience = ACKNOWLEDGE_WITHIN + round_trip.unwrap_or_default() * ROUND_TRIPS;
-        self.connect_within(node, request, patience).await
-    }
-
-    /// As [`Self::connect`], with the caller's timeout.
-    pub(crate) async fn connect_within(
-        &self,
-        node: NodeId,
-        request: &Extensions,
-        patience: Duration,
-    ) -> Result<Upstream, ForwardError> {
-        let opened = timeout(patience, self.open(node, request)).await;
-        opened.unwrap_or(Err(ForwardError::Unreachable)).inspect_err(ForwardError::count)
-    }
-
-    async fn open(&self, node: NodeId, request: &Extensions) -> Result<Upstream, ForwardError> {
-        let mesh = self.mesh.get().filter(|mesh| mesh.node() != node && !is_forwarded(request));
-        let mesh = mesh.ok_or(ForwardError::Refused)?;
+    ) -> Result<Box<dyn Upstream>, ForwardError> {
+        let mesh = &self.mesh;
+        if mesh.node() == node || is_forwarded(request) {
+            return Err(ForwardError::Refused);
+        }
         if !mesh.peers().borrow().contains_key(&node) {
             return Err(ForwardError::Unreachable);
         }
@@ -130,7 +109,8 @@ impl Forwarder {
             // A program that does not know the channel closes the stream.
             stream.receive::<bool>().await.ok()??.then_some(stream)
         };
-        Ok(Upstream::new(handshake.await.ok_or(ForwardError::Unreachable)?, permit))
+        let stream = handshake.await.ok_or(ForwardError::Unreachable)?;
+        Ok(Box::new(MeshUpstream::new(stream, permit)))
     }
 
     fn permit(&self, node: NodeId) -> Option<OwnedSemaphorePermit> {
@@ -145,8 +125,7 @@ impl Forwarder {
         handoff: &Handoff,
         mut shutdown: impl Future<Output = ()> + Unpin,
     ) {
-        let Some(mesh) = self.mesh.get() else { return shutdown.await };
-        let mut incoming = mesh.incoming_streams(Channel::ForwardedHttp);
+        let mut incoming = self.mesh.incoming_streams(Channel::ForwardedHttp);
         let mut handshakes = JoinSet::new();
         loop {
             tokio::select! {
@@ -155,7 +134,7 @@ impl Forwarder {
                 Some((_, stream)) = incoming.recv() => if handshakes.len() < HANDSHAKES_MAX {
                     handshakes.spawn(timeout(HANDSHAKE_WITHIN, accept(stream, handoff.clone())));
                 } else {
-                    ForwardError::Full.count();
+                    count_error(&ForwardError::Full);
                 }
             }
         }
@@ -167,6 +146,6 @@ async fn accept(mut stream: NodeStream, handoff: Handoff) {
     if stream.send(&true).await.is_ok()
         && !handoff.send_from(Box::new(stream.into_io()), SocketAddr::new(client, 0), Origin::Node)
     {
-        ForwardError::Full.count();
+        count_error(&ForwardError::Full);
     }
 }

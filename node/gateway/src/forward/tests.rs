@@ -5,11 +5,12 @@ use axum::{
     extract::{ConnectInfo, Request, WebSocketUpgrade},
     routing::{any, get},
 };
+use cluster_http::part::Routes;
 use cluster_log::LogClient;
 use cluster_mesh::MemoryNetwork;
 use futures_util::{FutureExt as _, SinkExt as _, StreamExt as _};
 use state_registry::DOMAINS;
-use tokio::{net::TcpListener, sync::mpsc};
+use tokio::net::TcpListener;
 use tokio_tungstenite::{connect_async, tungstenite::Message};
 
 use super::*;
@@ -19,20 +20,19 @@ const NEAR: NodeId = NodeId(1);
 const FAR: NodeId = NodeId(2);
 const WITHIN: Duration = Duration::from_secs(30);
 
-fn forwarder(network: &MemoryNetwork, node: NodeId) -> Arc<Forwarder> {
-    let forwarder = Forwarder::default();
-    forwarder.attach(Mesh::in_memory(network, node));
-    Arc::new(forwarder)
+fn forwarder(network: &MemoryNetwork, node: NodeId) -> Arc<MeshForwarder> {
+    Arc::new(MeshForwarder::new(Mesh::in_memory(network, node)))
 }
 
-/// A forwarder, beside a gateway at [`FAR`] with these routes.
-async fn beside(routes: impl FnOnce(Gateway) -> Router) -> Arc<Forwarder> {
+/// A forwarder, beside a gateway at [`FAR`] with these routes, which get that gateway's forwarder.
+async fn beside(routes: impl FnOnce(Arc<MeshForwarder>) -> Router) -> Arc<MeshForwarder> {
     let network = MemoryNetwork::default();
     let log = LogClient::in_memory(DOMAINS, FAR, || testing::clock().now());
-    let gateway = Gateway::new(testing::config(), mpsc::channel(1).0, log, testing::clock());
-    let gateway = gateway.with_mesh(Mesh::in_memory(&network, FAR));
+    let (config, far) = (testing::config().gateway, forwarder(&network, FAR));
+    let api = config.api_state(log, testing::clock());
+    let gateway = Gateway::new(config, api, Arc::clone(&far), Routes::default());
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let routes = routes(gateway.clone());
+    let routes = routes(far);
     let mut server =
         async move { gateway.serve(listener, routes, std::future::pending()).await }.boxed();
     assert!((&mut server).now_or_never().is_none(), "it listens from its first poll on");
@@ -40,8 +40,8 @@ async fn beside(routes: impl FnOnce(Gateway) -> Router) -> Arc<Forwarder> {
     forwarder(&network, NEAR)
 }
 
-async fn forward(near: Arc<Forwarder>, request: Request) -> axum::response::Response {
-    let upstream = near.connect_within(FAR, request.extensions(), WITHIN).await.unwrap();
+async fn forward(near: Arc<MeshForwarder>, request: Request) -> axum::response::Response {
+    let upstream = near.connect(FAR, request.extensions(), Some(WITHIN)).await.unwrap();
     upstream.send(request).await.unwrap()
 }
 
@@ -51,10 +51,10 @@ async fn text(body: axum::body::Body) -> String {
 
 #[tokio::test]
 async fn a_request_keeps_its_client_and_body_and_is_not_forwarded_again() {
-    let near = beside(|gateway| {
+    let near = beside(|far| {
         let describe = move |request: Request| async move {
             let (head, body) = request.into_parts();
-            let again = gateway.state().forwarder.connect(NEAR, &head.extensions).await.err();
+            let again = far.connect(NEAR, &head.extensions, None).await.err();
             let client = client_address::address(&head.extensions);
             format!("{} {client} {} {again:?}", head.uri, text(body).await)
         };
@@ -96,11 +96,11 @@ async fn streams_to_a_node_are_limited() {
     let (near, request) = (beside(|_| Router::new()).await, Extensions::new());
     let mut open = Vec::new();
     for _ in 0..STREAMS_MAX {
-        open.push(near.connect_within(FAR, &request, WITHIN).await.unwrap());
+        open.push(near.connect(FAR, &request, Some(WITHIN)).await.unwrap());
     }
-    assert_eq!(near.connect(FAR, &request).await.err(), Some(ForwardError::Full));
+    assert_eq!(near.connect(FAR, &request, None).await.err(), Some(ForwardError::Full));
     open.pop();
-    assert!(near.connect_within(FAR, &request, WITHIN).await.is_ok());
+    assert!(near.connect(FAR, &request, Some(WITHIN)).await.is_ok());
 }
 
 #[tokio::test(start_paused = true)]
@@ -109,7 +109,7 @@ async fn only_a_silent_node_is_waited_for() {
     let near = forwarder(&network, NEAR);
     let virtual_wait = async || {
         let began = tokio::time::Instant::now();
-        let error = near.connect(FAR, &Extensions::new()).await.err();
+        let error = near.connect(FAR, &Extensions::new(), None).await.err();
         assert_eq!(error, Some(ForwardError::Unreachable));
         began.elapsed()
     };

@@ -3,7 +3,9 @@
 use std::sync::Arc;
 
 use axum::{body::Body, extract::Request, http::StatusCode, response::Response};
+use cluster_http::forward::{ForwardError, Upstream};
 use cluster_mesh::NodeStream;
+use futures_util::future::BoxFuture;
 use hyper::{
     client::conn::http1,
     upgrade::{self, OnUpgrade},
@@ -12,27 +14,32 @@ use hyper_util::rt::TokioIo;
 use platform_runtime::spawn;
 use tokio::{io, sync::OwnedSemaphorePermit};
 
-use super::{ForwardError, count};
+use super::{count, count_error};
 
 /// Another node's gateway, ready for one request.
-pub(crate) struct Upstream {
+pub(super) struct MeshUpstream {
     stream: NodeStream,
     permit: Arc<OwnedSemaphorePermit>,
 }
 
-impl Upstream {
+impl Upstream for MeshUpstream {
+    fn send(
+        self: Box<Self>,
+        request: Request,
+    ) -> BoxFuture<'static, Result<Response, ForwardError>> {
+        Box::pin(async {
+            let response = self.exchange(request).await.map_err(|error| {
+                tracing::debug!(%error, "forwarded request failed");
+                ForwardError::Unreachable
+            });
+            response.inspect(|_| count("forwarded")).inspect_err(count_error)
+        })
+    }
+}
+
+impl MeshUpstream {
     pub(super) fn new(stream: NodeStream, permit: OwnedSemaphorePermit) -> Self {
         Self { stream, permit: Arc::new(permit) }
-    }
-
-    /// The node's response. After a 101, bytes pass both ways until either side closes; the request
-    /// must still have its [`OnUpgrade`] for that. After an error, it may have taken effect.
-    pub(crate) async fn send(self, request: Request) -> Result<Response, ForwardError> {
-        let response = self.exchange(request).await.map_err(|error| {
-            tracing::debug!(%error, "forwarded request failed");
-            ForwardError::Unreachable
-        });
-        response.inspect(|_| count("forwarded")).inspect_err(ForwardError::count)
     }
 
     async fn exchange(self, mut request: Request) -> hyper::Result<Response> {

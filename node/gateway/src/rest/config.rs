@@ -14,8 +14,8 @@ use serde_json::json;
 use tokio::sync::oneshot;
 
 use crate::{
-    GatewayState,
     config::{ConfigReload, ReloadRequest},
+    state::GatewayState,
 };
 
 const RELOAD: Endpoint<Caller> = Endpoint::post(
@@ -29,21 +29,21 @@ const RELOAD: Endpoint<Caller> = Endpoint::post(
 struct ReloadState(GatewayState);
 
 impl FromRef<ReloadState> for Authenticator {
-    fn from_ref(ReloadState(api): &ReloadState) -> Self {
-        Self::new(api.config.keys.clone(), api.log.clone())
+    fn from_ref(ReloadState(shared): &ReloadState) -> Self {
+        Self::new(shared.config.keys.clone(), shared.api.log.clone())
     }
 }
 
-pub(super) fn endpoints(api: GatewayState) -> Endpoints<()> {
-    Endpoints::<ReloadState>::default().serve(RELOAD, reload).with_state(ReloadState(api))
+pub(super) fn endpoints(shared: GatewayState) -> Endpoints<()> {
+    Endpoints::<ReloadState>::default().serve(RELOAD, reload).with_state(ReloadState(shared))
 }
 
 async fn reload(
-    State(ReloadState(api)): State<ReloadState>,
+    State(ReloadState(shared)): State<ReloadState>,
     request: ApiRequest<Caller, Unread>,
 ) -> Result<Reply<ProtoJson<ConfigReload>>, Error> {
     let by = request.caller.name().to_owned();
-    let reloads = api.config.reloads.as_ref().ok_or(Error::Unsupported("reloading"))?;
+    let reloads = shared.config.reloads.as_ref().ok_or(Error::Unsupported("reloading"))?;
     let (reply, answer) = oneshot::channel();
     // A failure drops `reply`.
     let _ = reloads.send(ReloadRequest { by, reply }).await;

@@ -55,7 +55,7 @@ fn sign(keys: &Keys, claims: Value) -> String {
 }
 
 async fn router() -> Router {
-    testing::serve(testing::config()).await.gateway.router()
+    testing::serve(testing::config()).await.gateway.router(Router::new())
 }
 
 async fn send(router: &Router, line: &str, authorization: &str, body: &str) -> (u16, String) {

@@ -2,22 +2,23 @@
 
 use axum::{
     Router,
-    extract::Path,
+    extract::{Path, State},
     http::{HeaderMap, Method},
     response::{Redirect, Response},
     routing::get,
 };
 use cluster_http::Error;
-use im_core::wire::pb::PROTO_FILES;
 
 use super::page;
+use crate::config::Schema;
 
-pub(super) fn router() -> Router {
+pub(super) fn router(schema: Schema) -> Router {
     Router::new()
         .route("/docs/api/", get(|| async { Redirect::temporary("/docs/api") }))
         .route("/docs/api", get(reference))
         .route("/docs/proto/", get(proto_paths))
         .route("/docs/proto/{*path}", get(proto_file))
+        .with_state(schema)
 }
 
 async fn reference(headers: HeaderMap) -> Result<Response, Error> {
@@ -25,11 +26,14 @@ async fn reference(headers: HeaderMap) -> Result<Response, Error> {
 }
 
 /// The path of each file, one a line.
-async fn proto_paths() -> String {
-    PROTO_FILES.iter().map(|(path, _)| format!("{path}\n")).collect()
+async fn proto_paths(State(schema): State<Schema>) -> String {
+    schema.files.iter().map(|(path, _)| format!("{path}\n")).collect()
 }
 
-async fn proto_file(Path(path): Path<String>) -> Result<&'static str, Error> {
-    let file = PROTO_FILES.iter().find(|(known, _)| *known == path);
+async fn proto_file(
+    State(schema): State<Schema>,
+    Path(path): Path<String>,
+) -> Result<&'static str, Error> {
+    let file = schema.files.iter().find(|(known, _)| *known == path);
     file.map(|(_, text)| *text).ok_or(Error::NotFound)
 }

@@ -1,4 +1,4 @@
-//! Static web pages, the manual, the API reference, health checks, and demo tokens for `--dev`.
+//! Static web pages, the manual, the API reference, and health checks.
 //!
 //! `cargo xtask pages` builds `web/` into `node/gateway/pages`, which is embedded. Files with a
 //! hash in their name are immutable and may be cached forever; all others are revalidated by ETag.
@@ -12,7 +12,6 @@ mod page;
 mod previews;
 #[cfg(test)]
 mod tests;
-mod token;
 
 use std::time::Duration;
 
@@ -29,15 +28,13 @@ use cluster_http::{
     endpoint::{Anonymous, ApiRequest, Content, Endpoint, Endpoints, Unread},
 };
 use proto::error::ErrorCode;
-use rooms_signal::node_api::AdminCall;
 
 pub use self::{
     brand::{Brand, BrandConfig, BrandError},
     frames::{EmbedConfig, EmbedError, EmbedOrigins},
     manual::{Manual, ManualFile},
-    previews::ShortLinkTitles,
 };
-use crate::GatewayState;
+use crate::state::GatewayState;
 
 /// The node must answer a readiness probe within this. Longer hides a stuck node, shorter flaps
 /// under load.
@@ -69,25 +66,22 @@ const READINESS: Endpoint<Anonymous> =
         .returns(Content::Bytes("text/plain"))
         .errors(&[ErrorCode::NodeDraining]);
 
-/// The health answers, and the tokens of `--dev`.
+/// The health answers.
 pub(crate) fn endpoints(shared: GatewayState) -> Endpoints<()> {
-    let probes =
-        Endpoints::<GatewayState>::default().serve(HEALTH, healthz).serve(READINESS, readyz);
-    probes.serve(token::ISSUE, token::issue).with_state(shared)
+    Endpoints::default().serve(HEALTH, healthz).serve(READINESS, readyz).with_state(shared)
 }
 
 /// Routes of the pages.
-pub(crate) fn router(shared: &GatewayState, of_short_links: Option<ShortLinkTitles>) -> Router {
-    let titles = previews::Titles { gateway: shared.clone(), of_short_links };
-    let meeting = any(previews::meeting).with_state(titles.clone());
-    let watch = any(previews::watch).with_state(titles);
+pub(crate) fn router(shared: &GatewayState) -> Router {
+    let meeting = any(previews::meeting).with_state(shared.clone());
+    let watch = any(previews::watch).with_state(shared.clone());
     let branded = from_fn_with_state(shared.config.brand.clone(), brand::apply);
     let pages = Router::new()
         .route("/", any(index))
         .route("/m/{code}", meeting.clone())
         .route("/r/{code}", meeting)
         .route("/{*path}", any(asset))
-        .merge(docs::router())
+        .merge(docs::router(shared.config.schema))
         .layer(branded.clone())
         .layer(map_response(guard));
     // The manual is about Stoa, whatever the service's brand.
@@ -214,16 +208,12 @@ async fn readyz(
 }
 
 async fn ready(shared: &GatewayState) -> Result<(), Error> {
-    if shared.draining() {
+    if shared.api.draining() {
         return Err(Error::Draining);
     }
-    let asked = tokio::time::timeout(READY_AFTER_MAX, shared.rooms.call(AdminCall::Ready));
-    match asked.await {
-        Ok(Ok(_)) => match &*shared.config.reason_to_wait.get() {
-            Some(reason) => Err(reason.clone().into()),
-            None => Ok(()),
-        },
-        Ok(Err(refusal)) => Err(refusal.into()),
-        Err(_) => Err(Error::Overloaded),
+    for hooks in &shared.hooks {
+        let asked = tokio::time::timeout(READY_AFTER_MAX, hooks.readiness());
+        asked.await.map_err(|_| Error::Overloaded)??;
     }
+    Option::clone(&shared.config.reason_to_wait.get()).map_or(Ok(()), |reason| Err(reason.into()))
 }

@@ -222,7 +222,7 @@ async fn health_and_readiness_are_told_apart() {
     testing::answer_calls(served.requests, answering());
     assert_eq!(get("/healthz").await.unwrap().text().await.unwrap(), "ok");
     assert_eq!(get("/readyz").await.unwrap().status(), 200);
-    served.gateway.begin_drain();
+    served.api.begin_drain();
     let draining = get("/readyz").await.unwrap();
     assert_eq!(
         (draining.status().as_u16(), &draining.headers()["retry-after"]),
@@ -246,7 +246,7 @@ async fn tokens_are_handed_out_in_dev_only() {
     assert_eq!(token(&closed, &request).await.status(), 404);
 
     let mut config = testing::config();
-    config.dev = true;
+    config.calls.dev = true;
     let open = testing::serve(config).await;
     let response = token(&open, &request).await;
     assert_eq!(response.status(), 200);
@@ -273,7 +273,7 @@ async fn the_console_gets_a_token_in_dev_only_and_nobody_may_frame_it() {
     assert!(policy.contains("frame-ancestors 'none'"), "{policy}");
 
     let mut config = testing::config();
-    config.dev = true;
+    config.calls.dev = true;
     let open = testing::serve(config).await;
     let response = token(&open, &request).await;
     let ticket: Value = serde_json::from_slice(&response.bytes().await.unwrap()).unwrap();
@@ -289,7 +289,7 @@ async fn the_console_gets_a_token_in_dev_only_and_nobody_may_frame_it() {
 #[tokio::test]
 async fn wishes_that_cannot_be_granted_are_refused() {
     let mut config = testing::config();
-    config.dev = true;
+    config.calls.dev = true;
     let served = testing::serve(config).await;
     let table = [
         (json!("x"), "MalformedRequest"),

@@ -1,4 +1,4 @@
-//! LiveKit's SIP service, without its encodings and its grants, which the gateway has.
+//! LiveKit's SIP service, without its encodings and its grants, which `server_api` has.
 
 mod dialling;
 mod entries;

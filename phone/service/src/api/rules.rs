@@ -10,7 +10,7 @@ use proto::{
     error::{ErrorCode, NodeError},
     room::model::NAME_BYTES_MAX,
 };
-use rooms_routes::agent_workers::livekit::dispatch_spec;
+use rooms_routes::{EgressMaker, agent_workers::livekit::dispatch_spec};
 use state_calls::agents::check_specs;
 use state_telephony::trunks::{PinDigest, RuleScope, Scope};
 
@@ -21,7 +21,7 @@ use super::{
     },
 };
 use crate::{
-    EgressMaker, PhoneService,
+    PhoneService,
     options::{CallOptions, PIN_KEYS_MAX},
     service::Phone,
 };

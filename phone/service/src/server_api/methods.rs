@@ -1,26 +1,26 @@
 //! Twirp `SIP` service: trunks, dispatch rules, and telephone calls.
 
-use cluster_http::Error;
+use cluster_http::{
+    Error,
+    twirp::{Call, Outcome, TwirpCode, TwirpError, identity, room_name},
+};
 use livekit_protocol::{self as pb, update_sip_dispatch_rule_request::Action};
-use phone_service::{Described, EgressMaker, PhoneService, SipError};
 use platform_auth::KeyGrant;
 use prost::Message;
 use proto::{error::NodeError, room::Reject};
+use rooms_routes::EgressMaker;
 use serde::Serialize;
 
-use super::{
-    error::{TwirpCode, TwirpError},
-    room::{Outcome, Rpc, identity, room_name},
+use super::Rpc;
+use crate::{
+    api::{Described, SipError},
+    service::PhoneService,
 };
 
-/// The methods that wait while a telephone rings, which has a limit of its own.
-pub(crate) const RINGING_PATHS: [&str; 2] =
-    ["/twirp/livekit.SIP/CreateSIPParticipant", "/twirp/livekit.SIP/TransferSIPParticipant"];
-
 impl Rpc<'_> {
-    /// Reads the body for `method` and does it.
-    pub(super) async fn call_sip(&self, method: &str, body: &[u8]) -> Outcome {
-        let form = self.form;
+    /// Reads the body for the call's method, and does it.
+    pub(super) async fn call_sip(&self) -> Outcome {
+        let Call { method, form, body, .. } = *self.call;
         match method {
             "CreateSIPInboundTrunk" => {
                 self.create_trunk(form.read::<pb::CreateSipInboundTrunkRequest>(body)?.trunk).await
@@ -45,7 +45,7 @@ impl Rpc<'_> {
             "DeleteSIPTrunk" => self.delete_trunk(form.read(body)?).await,
             "DeleteSIPDispatchRule" => self.delete_dispatch_rule(form.read(body)?).await,
             "CreateSIPParticipant" => self.dial(form.read(body)?).await,
-            "TransferSIPParticipant" => self.transfer(form.read(body)?, body).await,
+            "TransferSIPParticipant" => self.transfer(form.read(body)?).await,
             _ => Err(TwirpError::bad_route("there is no such method")),
         }
     }
@@ -89,9 +89,9 @@ impl Rpc<'_> {
         if let Some(wanted) = config.and_then(|config| config.egress.as_ref()) {
             self.caller.check_not_withheld(KeyGrant::RoomRecord).map_err(Error::from)?;
             let any_room = self.caller.reach().prefix() + "call";
-            self.auto_egress(&any_room.into(), wanted).await?;
+            self.service.egresses.check(&self.caller, &any_room.into(), wanted).await?;
         }
-        let provenance = self.api.shared.authenticator.provenance(&self.caller);
+        let provenance = self.service.api.authenticator.provenance(&self.caller);
         Ok(EgressMaker { api_key: self.caller.key.clone(), provenance })
     }
 
@@ -140,17 +140,16 @@ impl Rpc<'_> {
         self.form.write(&phone.dial(request).await.map_err(failure)?)
     }
 
-    /// `body` is the request as it came, for the node that has the call.
-    async fn transfer(&self, request: pb::TransferSipParticipantRequest, body: &[u8]) -> Outcome {
+    async fn transfer(&self, request: pb::TransferSipParticipantRequest) -> Outcome {
         let phone = self.phone(KeyGrant::SipCall, "sip.call")?;
         let room = self.administered(&request.room_name)?;
         let identity = identity(&request.participant_identity)?;
-        let log = &self.api.shared.log;
+        let log = &self.service.api.log;
         let host =
             log.state().rooms.participant(&room, &identity).map(|participant| participant.node);
         let host = host.ok_or_else(|| NodeError::from(Reject::ParticipantNotFound { identity }))?;
         if host != log.node() {
-            return self.forward(host, body).await;
+            return self.service.api.forward_call(host, self.call).await;
         }
         self.form.write(&phone.transfer(request).await.map_err(failure)?)
     }
@@ -164,7 +163,7 @@ impl Rpc<'_> {
         if !grant.is_claimed_by(&self.caller.token) {
             return Err(Error::GrantMissing(claim));
         }
-        let phone = self.api.shared.phone.get().ok_or_else(phone_service::disabled)?;
+        let phone = self.service.phone.as_ref().ok_or_else(crate::service::disabled)?;
         Ok(phone.within(self.caller.reach()))
     }
 

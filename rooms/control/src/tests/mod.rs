@@ -27,12 +27,9 @@ use proto::{
     },
     time::LogTime,
 };
-use rooms_signal::{
-    node_api::{
-        AdminAnswer, AdminCall, ControlLoopRequest, Join, JoinedSession, Leave, NodeError,
-        PublishIntent, RosterUpdate, SessionEvent, SessionMessage,
-    },
-    open_rooms::OpenRooms,
+use rooms_signal::node_api::{
+    AdminAnswer, AdminCall, ControlLoopRequest, Join, JoinedSession, Leave, NodeError,
+    PublishIntent, RoomObserver, RosterUpdate, SessionEvent, SessionMessage,
 };
 use rooms_webhooks::Webhooks;
 use sfu_shard::api::{ShardConfig, ShardEvent, Timeouts};
@@ -92,6 +89,16 @@ fn house() -> House {
     house_with(new_log())
 }
 
+struct Nobody;
+
+impl RoomObserver for Nobody {
+    fn opened(&self, _: &RoomName) {}
+    fn closed(&self, _: &RoomName) {}
+    fn removed(&self, _: &RoomName, _: &proto::id::Identity) {}
+    fn rights_changed(&self, _: &RoomName, _: Option<proto::id::Identity>) {}
+    fn replace_all(&self, _: Vec<RoomName>) {}
+}
+
 fn new_log() -> (Arc<MemoryLog>, LogClient) {
     MemoryLog::start(DOMAINS, HERE, || NOW)
 }
@@ -137,7 +144,7 @@ fn house_in(network: &MemoryNetwork, (memory, log): (Arc<MemoryLog>, LogClient))
         shard_events,
         requests,
         webhooks,
-        calls: OpenRooms::default(),
+        calls: Arc::new(Nobody),
         room_policy: platform_auth::Reloadable::default(),
         media_addresses: String::new(),
         node_lost_s: 10,

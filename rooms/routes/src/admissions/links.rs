@@ -10,6 +10,7 @@ use cluster_http::{
     Caller, Error,
     client_address::address,
     endpoint::{ApiCaller, ApiRequest, Endpoint, Endpoints, PathParameters, Right},
+    own_url,
     rate_limit::network_of,
 };
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -35,7 +36,7 @@ use state_machine::{endings::Provenance, rooms::Rooms};
 use tokio::time::Instant;
 
 use super::{HOST, require_host};
-use crate::{RoomsApi, api::admission::passes_as_host, own_url};
+use crate::{RoomsApi, api::admission::passes_as_host};
 
 /// A shorter secret could be guessed.
 const DEVICE_BYTES: RangeInclusive<usize> = 16..=256;

@@ -90,7 +90,7 @@ impl FromRef<Slides> for ApiState {
 
 /// The routes of the slides of whiteboards.
 #[must_use]
-pub fn slide_endpoints(api: ApiState, blobs: Arc<dyn SlideStore>) -> Endpoints<()> {
+pub(crate) fn slide_endpoints(api: ApiState, blobs: Arc<dyn SlideStore>) -> Endpoints<()> {
     Endpoints::<Slides>::default()
         .serve(UPLOAD, upload)
         .serve(UPLOAD_FOR_DOCUMENT, upload_for_document)

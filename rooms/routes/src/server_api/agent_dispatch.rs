@@ -1,25 +1,25 @@
 //! Twirp `AgentDispatchService` methods.
 
+use cluster_http::twirp::{Call, Outcome, TwirpError};
 use livekit_protocol as pb;
 use proto::{
     error::{ErrorCode, NodeError},
     id::RoomName,
     room::Reject,
 };
-use rooms_routes::agent_workers::livekit::{dispatch_info, dispatch_spec};
 use rooms_signal::livekit::convert::nanoseconds;
 use state_calls::agents::{AgentCommand, Agents, id_from};
 
-use super::{
-    error::TwirpError,
-    room::{Outcome, Rpc},
+use super::Rpc;
+use crate::{
+    agent_workers::livekit::{dispatch_info, dispatch_spec},
+    livekit::agents::dispatch,
 };
-use crate::livekit::agents::dispatch;
 
 impl Rpc<'_> {
-    /// Reads the body for `method` and does it.
-    pub(super) async fn call_agent_dispatch(&self, method: &str, body: &[u8]) -> Outcome {
-        let form = self.form;
+    /// Reads the body for the call's method, and does it.
+    pub(super) async fn call_agent_dispatch(&self) -> Outcome {
+        let Call { method, form, body, .. } = *self.call;
         match method {
             "CreateDispatch" => self.create_dispatch(form.read(body)?).await,
             "ListDispatch" => self.list_dispatch(form.read(body)?).await,
@@ -29,7 +29,7 @@ impl Rpc<'_> {
     }
 
     async fn create_dispatch(&self, request: pb::CreateAgentDispatchRequest) -> Outcome {
-        let shared = &self.api.shared;
+        let shared = self.shared;
         let room = self.administered(&request.room)?;
         let spec = dispatch_spec(pb::RoomAgentDispatch {
             agent_name: request.agent_name,
@@ -54,7 +54,7 @@ impl Rpc<'_> {
         self.require_open(&room).await?;
 
         let agent_dispatches = if request.dispatch_id.is_empty() {
-            let state = self.api.shared.log.state();
+            let state = self.shared.log.state();
             let dispatches = state.agents.dispatches(&room).iter();
             dispatches.map(|dispatch| dispatch_info(&state.agents, &room, dispatch)).collect()
         } else {
@@ -64,7 +64,7 @@ impl Rpc<'_> {
     }
 
     async fn delete_dispatch(&self, request: pb::DeleteAgentDispatchRequest) -> Outcome {
-        let shared = &self.api.shared;
+        let shared = self.shared;
         let room = self.administered(&request.room)?;
         self.require_open(&room).await?;
         let mut deleted = self.find_dispatch(&room, &request.dispatch_id)?;
@@ -80,7 +80,7 @@ impl Rpc<'_> {
 
     /// Catches up with what other nodes have acknowledged, and refuses a room that is not open.
     async fn require_open(&self, room: &RoomName) -> Result<(), NodeError> {
-        let log = &self.api.shared.log;
+        let log = &self.shared.log;
         log.linearizable().await?;
         match log.state().rooms.room(room) {
             Some(_) => Ok(()),
@@ -89,7 +89,7 @@ impl Rpc<'_> {
     }
 
     fn find_dispatch(&self, room: &RoomName, id: &str) -> Result<pb::AgentDispatch, NodeError> {
-        let state = self.api.shared.log.state();
+        let state = self.shared.log.state();
         let dispatch = state.agents.dispatch(room, id).ok_or(ErrorCode::DispatchNotFound)?;
         Ok(dispatch_info(&state.agents, room, dispatch))
     }

@@ -53,3 +53,22 @@ impl RecentNonces {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{NONCES_MAX, RecentNonces, RoomName};
+
+    #[test]
+    fn nonces_are_bounded_and_may_be_released() {
+        let nonces = RecentNonces::default();
+        let room = RoomName::from("a");
+        let nonce = |n: usize| (n as u128).to_be_bytes();
+        assert!((0..=NONCES_MAX).all(|n| nonces.claim(&room, &nonce(n))));
+        assert!(nonces.claim(&room, &nonce(0)), "the oldest was forgotten");
+        assert!(!nonces.claim(&room, &nonce(NONCES_MAX)));
+        assert!(nonces.claim(&RoomName::from("b"), &nonce(NONCES_MAX)), "rooms are apart");
+        nonces.release(&room, &nonce(NONCES_MAX));
+        assert!(nonces.claim(&room, &nonce(NONCES_MAX)));
+        assert!(nonces.claim(&room, b"") && nonces.claim(&room, b""), "no nonce is never the same");
+    }
+}

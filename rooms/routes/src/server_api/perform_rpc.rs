@@ -7,7 +7,11 @@ use std::time::Duration;
 
 use axum::extract::Request;
 use bytes::Bytes;
-use cluster_http::Error;
+use cluster_http::{
+    Error,
+    forward::ForwardError,
+    twirp::{Call, Outcome, TwirpCode, TwirpError, identity},
+};
 use livekit_protocol as pb;
 use pb::{data_packet::Value, rpc_response};
 use prost::Message as _;
@@ -23,11 +27,8 @@ use tokio::{
     time::{Instant, timeout_at},
 };
 
-use super::{
-    error::{TwirpCode, TwirpError},
-    room::{Outcome, Rpc, identity},
-};
-use crate::forward::ForwardError;
+use super::Rpc;
+use crate::api::RoomsApi;
 
 /// The largest payload that LiveKit's clients take.
 const PAYLOAD_BYTES_MAX: usize = 15 * 1024;
@@ -47,18 +48,17 @@ const CONNECTION_TIMEOUT: u32 = 1501;
 const RESPONSE_TIMEOUT: u32 = 1502;
 
 impl Rpc<'_> {
-    /// `body` is the request as it came.
-    pub(super) async fn perform_rpc(&self, request: pb::PerformRpcRequest, body: &[u8]) -> Outcome {
-        let shared = &self.api.shared;
+    pub(super) async fn perform_rpc(&self, request: pb::PerformRpcRequest) -> Outcome {
+        let shared = self.shared;
         let room = self.administered(&request.room)?;
         let callee = identity(&request.destination_identity)?;
         let patience = check(&request)?;
         let host = self.host_of(&room, &callee).await?;
         if host != shared.log.node() {
-            return self.forward(host, body).await;
+            return shared.forward_call(host, self.call).await;
         }
 
-        let mut call = shared.sessions.begin_rpc().ok_or(Error::Overloaded)?;
+        let mut call = shared.back_end_rpcs.begin().ok_or(Error::Overloaded)?;
         let send = AdminCall::SendData {
             room,
             delivery: Delivery::Reliable,
@@ -72,7 +72,7 @@ impl Rpc<'_> {
     }
 
     async fn host_of(&self, room: &RoomName, callee: &Identity) -> Result<NodeId, NodeError> {
-        let log = &self.api.shared.log;
+        let log = &self.shared.log;
         log.linearizable().await?;
         let state = log.state();
         let missing = || Reject::ParticipantNotFound { identity: callee.clone() };
@@ -83,15 +83,21 @@ impl Rpc<'_> {
         }
         Ok(participant.node)
     }
+}
 
-    pub(super) async fn forward(&self, host: NodeId, body: &[u8]) -> Outcome {
-        let forwarder = &self.api.shared.forwarder;
-        let upstream = forwarder.connect_within(host, &self.parts.extensions, NODE_WITHIN).await;
+impl RoomsApi {
+    /// Passes a call on to the node that hosts its participant.
+    ///
+    /// # Errors
+    /// That node does not take it or answer it.
+    pub async fn forward_call(&self, host: NodeId, call: &Call<'_>) -> Outcome {
+        let upstream =
+            self.forwarder.connect(host, &call.parts.extensions, Some(NODE_WITHIN)).await;
         let upstream = upstream.map_err(|error| match error {
             ForwardError::Full => Error::Overloaded.into(),
             ForwardError::Refused | ForwardError::Unreachable => failure(timed_out(false)),
         })?;
-        let request = Request::from_parts(self.parts.clone(), body.to_vec().into());
+        let request = Request::from_parts(call.parts.clone(), call.body.to_vec().into());
         Ok(upstream.send(request).await.map_err(|_| Error::OutcomeUnknown)?)
     }
 }

@@ -2,19 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use axum::{
-    http::{HeaderMap, request::Parts},
-    response::Response,
-};
 use bytes::Bytes;
-use cluster_http::{Caller, Error, LowerRole};
+use cluster_http::{
+    Error, LowerRole,
+    twirp::{Call, Outcome, Shape, TwirpError, identity, room_name, track_sid},
+};
 use livekit_protocol as pb;
 use platform_auth::invite_link::came_by_link;
 use prost::Message as _;
 use proto::{
     error::ErrorCode,
-    id::{Identity, ParticipantSid, RoomName, TrackSid},
-    room::{Participant, model::NAME_BYTES_MAX},
+    id::{Identity, ParticipantSid, RoomName},
+    room::Participant,
 };
 use rooms_signal::{
     livekit::{convert, unknown_enums},
@@ -25,7 +24,7 @@ use state_calls::{
     agents::{self, Agents},
 };
 
-use super::{Api, body::Form, error::TwirpError, spelling::Shape};
+use super::{Rpc, deduplicate::RecentNonces};
 use crate::livekit::agents::dispatch;
 
 /// Larger times since 1970 are milliseconds by mistake: this is the year 5138.
@@ -37,23 +36,10 @@ const NAMES_MAX: usize = 10_000;
 /// The attribute in which the call page keeps a raised hand.
 const HAND_ATTRIBUTE: &str = "stoa.hand";
 
-pub(super) type Outcome = Result<Response, TwirpError>;
-
-/// One call: what it may do and how it is answered.
-pub(super) struct Rpc<'a> {
-    pub(super) api: &'a Api,
-    pub(super) caller: Caller,
-    pub(super) form: Form,
-    /// Of the request: they say by which address it came.
-    pub(super) headers: &'a HeaderMap,
-    /// The head of the request, to forward it.
-    pub(super) parts: &'a Parts,
-}
-
 impl Rpc<'_> {
-    /// Reads the body for `method` and does it.
-    pub(super) async fn call(&self, method: &str, body: &[u8]) -> Outcome {
-        let form = self.form;
+    /// Reads the body for the call's method, and does it.
+    pub(super) async fn call_room(&self, nonces: &RecentNonces) -> Outcome {
+        let Call { method, form, body, .. } = *self.call;
         match method {
             "CreateRoom" => self.create_room(form.read(body)?).await,
             "ListRooms" => self.list_rooms(form.read(body)?).await,
@@ -64,11 +50,11 @@ impl Rpc<'_> {
             "MutePublishedTrack" => self.mute_published_track(form.read(body)?).await,
             "UpdateParticipant" => self.update_participant(form.read(body)?).await,
             "UpdateSubscriptions" => self.update_subscriptions(form.read(body)?).await,
-            "SendData" => self.send_data(form.read(body)?).await,
+            "SendData" => self.send_data(form.read(body)?, nonces).await,
             "UpdateRoomMetadata" => self.update_room_metadata(form.read(body)?).await,
             "MoveParticipant" => self.move_participant(form.read(body)?).await,
             "ForwardParticipant" => self.forward_participant(form.read(body)?).await,
-            "PerformRpc" => self.perform_rpc(form.read(body)?, body).await,
+            "PerformRpc" => self.perform_rpc(form.read(body)?).await,
             _ => Err(TwirpError::bad_route("there is no such method")),
         }
     }
@@ -77,9 +63,9 @@ impl Rpc<'_> {
         self.caller.require_room_create()?;
         let room = room_name(&request.name)?;
         self.caller.require_reach(&room)?;
-        let shared = &self.api.shared;
+        let shared = self.shared;
         let auto_egress = match &request.egress {
-            Some(wanted) => Some(self.auto_egress(&room, wanted).await?),
+            Some(wanted) => Some(shared.links.egresses.check(&self.caller, &room, wanted).await?),
             None => None,
         };
         let settings = convert::room_settings(&request, &shared.config.rooms.get().defaults);
@@ -96,7 +82,11 @@ impl Rpc<'_> {
             other => return unexpected(&other),
         };
         if let Some(auto) = auto_egress {
-            shared.start_auto_egress(&shared.authenticator.provenance(&self.caller), auto).await?;
+            shared
+                .links
+                .egresses
+                .start(&shared.authenticator.provenance(&self.caller), auto)
+                .await?;
         }
         self.form.write_as(Shape::Room, &convert::room(&room))
     }
@@ -111,7 +101,7 @@ impl Rpc<'_> {
             names.extend(self.caller.participant_room().cloned());
         }
         if let Some(own) = self.caller.application.as_ref().filter(|_| names.is_empty()) {
-            names = self.api.shared.log.state().rooms_of(own).cloned().collect();
+            names = self.shared.log.state().rooms_of(own).cloned().collect();
             // No names would ask for all rooms.
             if names.is_empty() {
                 return self.form.write_as(Shape::Rooms, &pb::ListRoomsResponse::default());
@@ -131,9 +121,9 @@ impl Rpc<'_> {
         let room = room_name(&request.room)?;
         self.caller.require_reach(&room)?;
 
-        let shared = &self.api.shared;
+        let shared = self.shared;
         let call = AdminCall::DeleteRoom { room: room.clone() };
-        shared.rooms_api.await_subject(&call).await;
+        shared.await_subject(&call).await;
         match shared.rooms.call(call).await {
             Ok(AdminAnswer::Done) => {}
             Ok(other) => return unexpected(&other),
@@ -148,7 +138,7 @@ impl Rpc<'_> {
 
     /// Whether a room that has closed may still admit its last guests, or guard a chat.
     fn has_admission(&self, room: &RoomName) -> bool {
-        self.api.shared.log.state().admissions.of(room).is_some_and(|own| own.room == *room)
+        self.shared.log.state().admissions.of(room).is_some_and(|own| own.room == *room)
     }
 
     async fn list_participants(&self, request: pb::ListParticipantsRequest) -> Outcome {
@@ -172,7 +162,7 @@ impl Rpc<'_> {
     async fn remove_participant(&self, request: pb::RoomParticipantIdentity) -> Outcome {
         let room = self.administered(&request.room)?;
         let identity = identity(&request.identity)?;
-        self.api.shared.authenticator.check_outranks(&self.caller, &identity)?;
+        self.shared.authenticator.check_outranks(&self.caller, &identity)?;
         let revoke_before_s = match request.revoke_token_ts {
             0 => None,
             seconds @ 1..=SECONDS_MAX => u64::try_from(seconds).ok(),
@@ -182,8 +172,7 @@ impl Rpc<'_> {
         };
         // Nothing lifts a revocation, so one that reaches ahead would outlast its author's rights.
         let is_limited = came_by_link(&self.caller) || LowerRole::is_of(self.parts);
-        let latest_s =
-            if is_limited { self.api.shared.clock.now().as_secs() + 1 } else { u64::MAX };
+        let latest_s = if is_limited { self.shared.clock.now().as_secs() + 1 } else { u64::MAX };
         let revoke_before_s = revoke_before_s.map(|before_s| before_s.min(latest_s));
 
         let call = AdminCall::RemoveParticipant { room, identity, revoke_before_s };
@@ -195,7 +184,7 @@ impl Rpc<'_> {
         let identity = identity(&request.identity)?;
         let track = track_sid(&request.track_sid)?;
         let muted = request.muted;
-        if !muted && !self.api.shared.config.rooms.get().enable_remote_unmute {
+        if !muted && !self.shared.config.rooms.get().enable_remote_unmute {
             let message = "remote unmute not enabled";
             return Err(NodeError::new(ErrorCode::RemoteUnmuteDisabled, message).into());
         }
@@ -218,7 +207,7 @@ impl Rpc<'_> {
             && request.metadata.is_empty()
             && request.attributes.keys().all(|key| key == HAND_ATTRIBUTE);
         if !is_only_hand {
-            self.api.shared.authenticator.check_outranks(&self.caller, &identity)?;
+            self.shared.authenticator.check_outranks(&self.caller, &identity)?;
         }
         if identity.is_verified() && !request.name.is_empty() {
             let message = "name: this is an account's verified name; leave the field out";
@@ -232,9 +221,8 @@ impl Rpc<'_> {
             return Err(NodeError::new(ErrorCode::GrantMissing, message).into());
         }
 
-        let log = &self.api.shared.log;
         let written = request.attributes.into_iter().collect();
-        let attributes = phone_service::writable_attributes(log, &room, &identity, written).await?;
+        let attributes = self.shared.links.attributes.writable(&room, &identity, written).await?;
         let given = |text: String| (!text.is_empty()).then_some(text);
         let call = AdminCall::UpdateParticipant {
             room,
@@ -250,7 +238,7 @@ impl Rpc<'_> {
     async fn update_subscriptions(&self, request: pb::UpdateSubscriptionsRequest) -> Outcome {
         let room = self.administered(&request.room)?;
         let identity = identity(&request.identity)?;
-        self.api.shared.authenticator.check_outranks(&self.caller, &identity)?;
+        self.shared.authenticator.check_outranks(&self.caller, &identity)?;
         let named = request.participant_tracks.iter().flat_map(|of| &of.track_sids);
         let tracks = request.track_sids.iter().chain(named).map(|sid| track_sid(sid));
         let tracks = tracks.collect::<Result<BTreeSet<_>, _>>()?;
@@ -260,22 +248,22 @@ impl Rpc<'_> {
         self.done(call, &pb::UpdateSubscriptionsResponse {}).await
     }
 
-    async fn send_data(&self, request: pb::SendDataRequest) -> Outcome {
+    async fn send_data(&self, request: pb::SendDataRequest, nonces: &RecentNonces) -> Outcome {
         let room = self.administered(&request.room)?;
-        let limit = self.api.shared.config.limits.data_bytes_max;
+        let limit = self.shared.limits.data_bytes_max;
         if request.data.len() > limit {
             return Err(Error::TooLarge { limit }.into());
         }
         let names = request.destination_identities.len() + destination_sids(&request).len();
         within(names, "destinations")?;
         let nonce = request.nonce.clone();
-        if !self.api.nonces.claim(&room, &nonce) {
+        if !nonces.claim(&room, &nonce) {
             return self.form.write(&pb::SendDataResponse {});
         }
         let call = data_call(room.clone(), request);
         let outcome = self.done(call, &pb::SendDataResponse {}).await;
         if outcome.is_err() {
-            self.api.nonces.release(&room, &nonce);
+            nonces.release(&room, &nonce);
         }
         outcome
     }
@@ -315,16 +303,9 @@ impl Rpc<'_> {
         Ok(destination)
     }
 
-    /// The room a moderator names, if its token is good for it.
-    pub(super) fn administered(&self, room: &str) -> Result<RoomName, TwirpError> {
-        let room = room_name(room)?;
-        self.caller.require_room_admin(&room)?;
-        Ok(room)
-    }
-
     async fn ask(&self, call: AdminCall) -> Result<AdminAnswer, TwirpError> {
-        self.api.shared.rooms_api.await_subject(&call).await;
-        Ok(self.api.shared.rooms.call(call).await?)
+        self.shared.await_subject(&call).await;
+        Ok(self.shared.rooms.call(call).await?)
     }
 
     /// Makes a call that is answered by nothing but being done.
@@ -355,7 +336,7 @@ fn info(participant: &Participant) -> pb::ParticipantInfo {
 }
 
 /// A back end's data packet as clients receive it: without a sender.
-pub(super) fn data_call(room: RoomName, request: pb::SendDataRequest) -> AdminCall {
+fn data_call(room: RoomName, request: pb::SendDataRequest) -> AdminCall {
     let delivery = convert::delivery(request.kind);
     let sids = destination_sids(&request).to_vec();
     let to_sids = sids.iter().map(|sid| ParticipantSid::from(sid.as_str())).collect();
@@ -386,28 +367,6 @@ fn destination_sids(request: &pb::SendDataRequest) -> &[String] {
     &request.destination_sids
 }
 
-fn name(text: &str, what: &'static str) -> Result<(), TwirpError> {
-    if text.is_empty() {
-        return Err(TwirpError::invalid(&format!("{what} is required")));
-    }
-    if text.len() > NAME_BYTES_MAX {
-        return Err(Error::NameTooLong { what, limit: NAME_BYTES_MAX }.into());
-    }
-    Ok(())
-}
-
-pub(super) fn room_name(text: &str) -> Result<RoomName, TwirpError> {
-    name(text, "the room's name").map(|()| RoomName::from(text))
-}
-
-pub(super) fn identity(text: &str) -> Result<Identity, TwirpError> {
-    name(text, "the participant's identity").map(|()| Identity::from(text))
-}
-
-fn track_sid(text: &str) -> Result<TrackSid, TwirpError> {
-    name(text, "the track's sid").map(|()| TrackSid::from(text))
-}
-
 fn within(count: usize, what: &str) -> Result<(), TwirpError> {
     if count > NAMES_MAX {
         return Err(TwirpError::invalid(&format!("{what}: at most {NAMES_MAX} are allowed")));
@@ -420,4 +379,32 @@ fn unexpected(answer: &AdminAnswer) -> Outcome {
     // No finding: only a bug can cause it, and the request fails.
     tracing::error!(?answer, "internal: unexpected response type");
     Err(TwirpError::internal())
+}
+
+#[cfg(test)]
+mod tests {
+    use prost::Message as _;
+
+    use super::{AdminCall, RoomName, data_call, pb};
+
+    #[test]
+    fn a_data_call_carries_a_user_packet_from_nobody() {
+        let request = pb::SendDataRequest {
+            room: "a".to_owned(),
+            data: b"hi".to_vec(),
+            topic: Some("t".to_owned()),
+            ..pb::SendDataRequest::default()
+        };
+        let call = data_call(RoomName::from("a"), request);
+        let AdminCall::SendData { payload, .. } = call else { panic!("{call:?}") };
+        let packet = pb::DataPacket::decode(payload).unwrap();
+        assert_eq!(
+            (packet.participant_identity.as_str(), packet.participant_sid.as_str()),
+            ("", "")
+        );
+        let Some(pb::data_packet::Value::User(user)) = packet.value else {
+            panic!("no user packet")
+        };
+        assert_eq!((user.payload.as_slice(), user.topic.as_deref()), (b"hi".as_slice(), Some("t")));
+    }
 }

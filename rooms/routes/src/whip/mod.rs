@@ -30,16 +30,15 @@
 //! Codemap: [`rooms_signal::whip`] parses bodies, pure; `track_selection` picks a viewer's tracks,
 //! pure; `session` is the task behind a resource (a session's URL), and `negotiation` its SDP
 //! state; `offered_tracks` and `refusal` build its tracks and errors; `sessions` is the registry;
-//! `live` serves publishers and viewers of live streams, on the node or edge that `host` describes;
-//! `resource` routes requests to their node; `ice_servers` writes `Link` headers; `openapi`
-//! describes the routes; this file is HTTP.
+//! `exchange` is what live streams share with it; `resource` routes requests to their node;
+//! `ice_servers` writes `Link` headers; [`openapi`] describes the routes; this file has the
+//! handlers.
 
-pub(crate) mod host;
-pub(crate) mod ice_servers;
-mod live;
+mod exchange;
+mod ice_servers;
 mod negotiation;
 mod offered_tracks;
-pub(crate) mod openapi;
+pub mod openapi;
 mod refusal;
 mod resource;
 mod session;
@@ -52,122 +51,73 @@ use std::sync::Arc;
 
 use axum::{
     Router,
-    extract::{FromRef, Path, Query, Request, State},
-    http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri, header},
-    middleware::{from_fn_with_state, map_response},
+    extract::{Path, Query, Request, State},
+    http::{HeaderMap, StatusCode, Uri},
     response::{IntoResponse, Response},
-    routing::{MethodRouter, patch, post},
+    routing::{patch, post},
 };
-use cluster_http::{Caller, Error, body, client_address};
+use cluster_http::{Caller, Error, client_address};
 use platform_runtime::spawn;
 use proto::{
-    error::ErrorCode,
     grant::ParticipantKind,
     id::{Identity, RoomName},
-    media::Codec,
     room::model::NAME_BYTES_MAX,
-};
-use rooms_signal::{
-    node_api::NodeError,
-    whip::{
-        offer::{Direction, OFFER_BYTES_MAX, Offer, SdpError, parse_offer},
-        sdpfrag::{FRAGMENT_BYTES_MAX, Fragment, parse_fragment},
-    },
 };
 use serde::Deserialize;
 use tokio::{sync::oneshot, time::Instant};
 
-pub(crate) use self::resource::is_resource_id;
+pub(crate) use self::openapi::ROUTES;
+pub use self::{
+    exchange::{
+        MediaDirection, OfferRequest, PatchOutcome, TrickleRequest, created, endpoint,
+        endpoint_and_name, restart_credentials, unacceptable, whep_error,
+    },
+    refusal::NOTHING_RETRY_AFTER,
+    resource::{at_its_node, is_resource_id, mint_id},
+};
 use self::{
-    session::{CreatedResource, Patch, PatchOutcome, SessionRequest, WhipCommand, WhipResource},
+    session::{CreatedResource, Patch, SessionRequest, WhipCommand, WhipResource},
     sessions::{SessionHandle, SessionTable},
 };
-use crate::GatewayState;
+use crate::{api::RoomsApi, state::CallState};
 
-/// The media type of offers and answers.
-const SDP: &str = "application/sdp";
-/// The media type of trickled fragments.
-const SDP_FRAGMENT: &str = "application/trickle-ice-sdpfrag";
-/// What may be posted to an endpoint (W3C LDP 7.1, as RFC 9725 asks for).
-const ACCEPT_POST: HeaderName = HeaderName::from_static("accept-post");
-/// What may be patched into a session (RFC 5789 3.1).
-const ACCEPT_PATCH: HeaderName = HeaderName::from_static("accept-patch");
-
-/// The direction of media.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum MediaDirection {
-    /// Into the room.
-    Whip,
-    /// Out of the room.
-    Whep,
-}
-
-/// The state of the handlers: `table` has this node's sessions in rooms, `live` those of streams.
+/// The state of the handlers: `table` has this node's sessions.
 #[derive(Clone)]
 struct WhipState {
-    shared: GatewayState,
+    shared: CallState,
     table: Arc<SessionTable>,
-    live: live::LiveState,
 }
 
-impl FromRef<WhipState> for live::LiveState {
-    fn from_ref(state: &WhipState) -> Self {
-        state.live.clone()
-    }
-}
-
-/// The routes of WHEP on an edge.
-pub(crate) fn edge_router(host: Arc<dyn host::StreamHost>) -> Router {
-    let session = patch(live::patch).delete(live::end).get(live::find);
-    Router::new()
-        .route("/whep/live/{stream}", endpoint(post(live::watch)))
-        .route("/whep/live/{stream}/{session}", session)
-        .with_state(live::LiveState::new(host))
-}
-
-/// Routes of WHIP and WHEP.
-pub(crate) fn router(shared: GatewayState) -> Router {
-    let live = live::LiveState::new(Arc::new(shared.clone()));
-    let state = WhipState { shared, table: Arc::default(), live };
-
-    let at_its_node = |methods: MethodRouter<WhipState>| {
-        methods.route_layer(from_fn_with_state(state.shared.clone(), resource::route))
-    };
+/// The routes of WHIP and WHEP in rooms.
+pub(crate) fn router(shared: CallState) -> Router {
     let changes = || patch(patch_session).delete(end_session);
-    let room_changes = || at_its_node(changes());
-    let room_session = at_its_node(changes().get(find_session));
-    let stream_session = at_its_node(patch(live::patch).delete(live::end).get(live::find));
+    let session = at_its_node(&shared, changes().get(find_session));
 
     Router::new()
         .route("/whip/{room}", endpoint(post(publish)))
-        .route("/whip/{room}/{session}", room_session.clone())
+        .route("/whip/{room}/{session}", session.clone())
         .route("/whep/{room}", endpoint(post(watch)))
-        .route("/whep/{room}/{session}", room_session)
+        .route("/whep/{room}/{session}", session)
         // A room may be called `live`. Its sessions have the same paths as the endpoints of
         // streams, so there PATCH and DELETE go to the room's session.
-        .route("/whep/live/{stream}", endpoint(post(live::watch)).merge(room_changes()))
-        .route("/whep/live/{stream}/{session}", stream_session.clone())
-        .route("/whip/live/{stream}", endpoint(post(live::publish)).merge(room_changes()))
-        .route("/whip/live/{stream}/{session}", stream_session)
-        .with_state(state)
+        .route("/whep/live/{stream}", at_its_node(&shared, changes()))
+        .route("/whip/live/{stream}", at_its_node(&shared, changes()))
+        .with_state(WhipState { shared, table: Arc::default() })
 }
 
-/// Adds to a `POST` handler what every endpoint has: `GET`, and the header `Accept-Post`.
-fn endpoint<S: Clone + Send + Sync + 'static>(offers: MethodRouter<S>) -> MethodRouter<S> {
-    offers.get(describe_endpoint).layer(map_response(accept_offers))
-}
-
-/// Adds `Accept-Post`, also for requests with another method.
-pub(crate) async fn accept_offers(mut response: Response) -> Response {
-    response.headers_mut().insert(ACCEPT_POST, HeaderValue::from_static(SDP));
-    response
-}
-
-/// Answers a `GET` of an endpoint without content (RFC 9725 4.1). Players recognise a WHEP endpoint
-/// by the media type.
-async fn describe_endpoint() -> Response {
-    let kind = [(header::CONTENT_TYPE, HeaderValue::from_static(SDP))];
-    (StatusCode::NO_CONTENT, kind).into_response()
+/// The STUN and TURN servers for an authorised `OPTIONS`, so that a client has them before its
+/// offer.
+pub(crate) fn ice_servers_before_offer(api: &RoomsApi, request: &Request) -> Option<HeaderMap> {
+    let (direction, name) = match endpoint_and_name(request)? {
+        ("whip", name) => (MediaDirection::Whip, name),
+        ("whep", name) => (MediaDirection::Whep, name),
+        _ => return None,
+    };
+    api.limiter.join(Instant::now(), client_address::address(request.extensions())).ok()?;
+    let credentials = api.authenticator.credentials(request.headers(), request.uri().query());
+    let caller = api.verify_token_or_key(&credentials).ok()?;
+    let (room, identity) = authorize(&caller, direction, &name).ok()?;
+    api.config.ice.links(room.as_str(), identity.as_str(), api.clock.now()).ok()
 }
 
 /// Answers a `GET` of a session, which only tells whether it exists.
@@ -205,17 +155,6 @@ async fn watch(
     let session_request =
         state.admit(MediaDirection::Whep, room, publisher, request).await.map_err(whep_error)?;
     state.open(session_request).await.map_err(whep_error)
-}
-
-/// Refuses a viewer's unusable offer with 422, where a publisher's gets 406. In WHEP, 406 promises
-/// a counter-offer (draft-ietf-wish-whep), and we make none.
-fn whep_error(error: Error) -> Error {
-    match error {
-        Error::Refused(refusal) if refusal.code == ErrorCode::SdpUnacceptable => {
-            Error::OfferUnusable(refusal.message)
-        }
-        error => error,
-    }
 }
 
 async fn patch_session(
@@ -262,22 +201,14 @@ impl WhipState {
         let (headers, query) = (request.headers(), request.uri().query());
         let authenticator = self.shared.authenticator.for_join();
         let credentials = authenticator.credentials(headers, query);
-        let mut caller = self.shared.live_api.verify_token_or_key(&credentials)?;
+        let mut caller = self.shared.verify_token_or_key(&credentials)?;
         let (room, identity) = authorize(&caller, direction, &room)?;
 
         // The body is read only for a caller who is authorised.
-        require_media_type(request.headers(), SDP)?;
-        let resource = request.uri().path().trim_end_matches('/').to_owned();
-        let body = read_body(request, OFFER_BYTES_MAX).await?;
-        let parsed = parse_offer(&body).map_err(malformed)?;
-        let parsed = prune_offer(direction, parsed, &self.shared.config.codecs)?;
-        // Cannot fail: the parser has accepted the body as text.
-        let offer = String::from_utf8(body).map_err(|_| Error::Internal)?;
+        let OfferRequest { resource, offer, parsed } =
+            OfferRequest::read(request, direction, &self.shared.config.codecs).await?;
 
-        self.shared
-            .rooms_api
-            .require_admission_with_offer(&mut caller, &room, &identity, address)
-            .await?;
+        self.shared.require_admission_with_offer(&mut caller, &room, &identity, address).await?;
 
         let mut grant = caller.grant.clone();
         match direction {
@@ -320,7 +251,11 @@ impl WhipState {
         let resource = request.resource.clone();
         let since = self.shared.clock.now();
         let owner = (request.room.clone(), request.identity.clone());
-        let links = ice_servers::headers(&self.shared, owner.0.as_str(), owner.1.as_str())?;
+        let links = self.shared.config.ice.links(
+            owner.0.as_str(),
+            owner.1.as_str(),
+            self.shared.clock.now(),
+        )?;
         let (guard, commands) = self.table.register(owner, since, self.shared.log.node())?;
 
         let (reply, opened) = oneshot::channel();
@@ -340,7 +275,7 @@ impl WhipState {
 
         // Finding a stream key scans all ingresses, so it is not done for made-up sessions.
         let checked = if handle.is_some() {
-            self.shared.live_api.verify_token_or_key(&credentials)
+            self.shared.verify_token_or_key(&credentials)
         } else {
             credentials.verify()
         };
@@ -357,51 +292,6 @@ impl WhipState {
             && room.is_none_or(|room| *room == handle.room);
         if is_owner { Ok(handle) } else { Err(Error::NotFound) }
     }
-}
-
-/// A `PATCH`: ICE candidates or new ICE credentials, and the ETag that the client expects.
-struct TrickleRequest {
-    fragment: Fragment,
-    if_match: Option<String>,
-}
-
-impl TrickleRequest {
-    async fn read(request: Request) -> Result<Self, Error> {
-        require_media_type(request.headers(), SDP_FRAGMENT)?;
-        let if_match = request.headers().get(header::IF_MATCH);
-        let if_match = if_match.and_then(|value| value.to_str().ok()).map(str::to_owned);
-        let body = read_body(request, FRAGMENT_BYTES_MAX).await?;
-        Ok(Self { fragment: parse_fragment(&body).map_err(malformed)?, if_match })
-    }
-}
-
-impl PatchOutcome {
-    fn respond(self) -> Result<Response, Error> {
-        match self {
-            Self::Trickled => Ok(StatusCode::NO_CONTENT.into_response()),
-            Self::Restarted { fragment, etag } => {
-                let kind = HeaderValue::from_static(SDP_FRAGMENT);
-                let headers = [(header::CONTENT_TYPE, kind), (header::ETAG, header_value(&etag)?)];
-                Ok((headers, fragment).into_response())
-            }
-        }
-    }
-}
-
-/// The 201 for a new session. `links` are the `Link` headers that name STUN and TURN servers.
-fn created(
-    links: HeaderMap,
-    resource: &str,
-    etag: &str,
-    answer: String,
-) -> Result<Response, Error> {
-    let headers = [
-        (header::CONTENT_TYPE, HeaderValue::from_static(SDP)),
-        (header::LOCATION, header_value(resource)?),
-        (header::ETAG, header_value(etag)?),
-        (ACCEPT_PATCH, HeaderValue::from_static(SDP_FRAGMENT)),
-    ];
-    Ok((StatusCode::CREATED, headers, links, answer).into_response())
 }
 
 /// Checks that the token may join this room and publish (WHIP) or subscribe (WHEP). Returns the
@@ -436,57 +326,4 @@ fn authorize(
         return Err(Error::NameTooLong { what: "the identity", limit: NAME_BYTES_MAX });
     }
     Ok((room, identity))
-}
-
-/// Keeps the offer's media sections that have the right direction and one of `codecs`. The offer is
-/// refused only if none is left.
-fn prune_offer(
-    direction: MediaDirection,
-    mut offer: Offer,
-    codecs: &[Codec],
-) -> Result<Offer, Error> {
-    let (fits, message): (fn(Direction) -> bool, _) = match direction {
-        MediaDirection::Whip => {
-            (Direction::sends, "the offer sends nothing: WHIP needs sendonly audio or video")
-        }
-        MediaDirection::Whep => {
-            (Direction::receives, "the offer receives nothing: WHEP needs recvonly audio or video")
-        }
-    };
-    offer.sections.retain(|section| fits(section.direction));
-    if offer.sections.is_empty() {
-        return Err(unacceptable(message));
-    }
-
-    offer.sections.retain(|section| section.codecs.iter().any(|codec| codecs.contains(codec)));
-    if offer.sections.is_empty() {
-        let names = codecs.iter().filter(|codec| **codec != Codec::OpusRed).map(|c| c.mime());
-        let names = names.collect::<Vec<_>>().join(", ");
-        let message = format!("the offer has none of the codecs of this node: {names}");
-        return Err(unacceptable(&message));
-    }
-    Ok(offer)
-}
-
-fn unacceptable(message: &str) -> Error {
-    NodeError::new(ErrorCode::SdpUnacceptable, message).into()
-}
-
-fn require_media_type(headers: &HeaderMap, wanted: &'static str) -> Result<(), Error> {
-    let content_type = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
-    let essence = content_type.unwrap_or_default().split(';').next().unwrap_or_default().trim();
-    if essence.eq_ignore_ascii_case(wanted) { Ok(()) } else { Err(Error::MediaType(wanted)) }
-}
-
-async fn read_body(request: Request, limit: usize) -> Result<Vec<u8>, Error> {
-    let body = body::read(request.into_body(), limit).await;
-    body.map(Into::into).map_err(|body::TooLarge| Error::TooLarge { limit })
-}
-
-fn malformed(error: SdpError) -> Error {
-    NodeError::new(ErrorCode::SdpMalformed, error).into()
-}
-
-fn header_value(text: &str) -> Result<HeaderValue, Error> {
-    HeaderValue::from_str(text).map_err(|_| Error::Internal)
 }

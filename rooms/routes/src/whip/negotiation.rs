@@ -2,40 +2,14 @@
 
 use std::time::Duration;
 
-use cluster_http::Error;
 use proto::media::{MediaKind, Mid};
-use rooms_signal::whip::sdpfrag::Fragment;
 use tokio::time::Instant;
-
-use super::refusal::precondition_failed;
 
 /// A section whose track ended is free after about this long: the end travels between media
 /// threads.
 const FREE_AFTER: Duration = Duration::from_millis(200);
 /// How often a taken section is waited for.
 const WAITS_MAX: u32 = 10;
-
-/// Checks a fragment against the current ICE session's ufrag and ETag. Returns the new ufrag and
-/// password for an ICE restart, or `None` if it only trickles candidates.
-pub(super) fn restart_credentials(
-    fragment: &Fragment,
-    if_match: Option<&str>,
-    (ufrag, etag): (Option<&str>, &str),
-) -> Result<Option<(String, String)>, Error> {
-    let restart = fragment.restarts(ufrag);
-    match if_match {
-        None if restart => return Err(Error::PreconditionMissing),
-        None | Some("*") => {}
-        Some(tags) if tags.split(',').any(|tag| tag.trim() == etag) => {}
-        Some(_) => return Err(precondition_failed()),
-    }
-    match (&fragment.ufrag, &fragment.pwd) {
-        (Some(ufrag), Some(pwd)) if restart => Ok(Some((ufrag.clone(), pwd.clone()))),
-        // Candidates of an ICE session that is over, or of one that was never announced.
-        (Some(theirs), _) if ufrag.is_some_and(|ours| ours != theirs) => Err(precondition_failed()),
-        _ => Ok(None),
-    }
-}
 
 /// The client's side of the negotiation.
 pub(super) struct Negotiation {

@@ -3,20 +3,17 @@
 use cluster_http::endpoint::{Anonymous, Content, Endpoint, Right};
 use proto::error::ErrorCode;
 
-use super::{SDP, SDP_FRAGMENT};
+use super::exchange::{SDP, SDP_FRAGMENT};
 
 const PUBLISHER: Right<Anonymous> =
     Anonymous::token_in_handler("roomJoin and canPublish for the room, or the key of an ingress");
 const SUBSCRIBER: Right<Anonymous> =
     Anonymous::token_in_handler("roomJoin and canSubscribe for the room");
 const OWNER: Right<Anonymous> = Anonymous::token_in_handler("a token of the session's participant");
-const ENCODER: Right<Anonymous> =
-    Anonymous::proof_in_handler("what publishing the stream needs, such as its signed URL");
-const VIEWER: Right<Anonymous> =
-    Anonymous::proof_in_handler("what playing the stream needs, such as its signed URL");
-const SECRET_URL: Right<Anonymous> = Anonymous::proof_in_handler("the session's secret URL");
+/// The right of whoever knows the URL of a session.
+pub const SECRET_URL: Right<Anonymous> = Anonymous::proof_in_handler("the session's secret URL");
 
-/// Those of rooms, then those of live streams.
+/// Those of rooms.
 pub(crate) const ROUTES: &[Endpoint<Anonymous>] = &[
     offer("/whip/{room}", PUBLISHER, "Publishes into a room by WHIP. Location names the session."),
     probe("/whip/{room}"),
@@ -34,31 +31,10 @@ pub(crate) const ROUTES: &[Endpoint<Anonymous>] = &[
     find("/whep/{room}/{session}"),
     trickle("/whep/{room}/{session}", OWNER),
     end("/whep/{room}/{session}", OWNER),
-    offer(
-        "/whip/live/{stream}",
-        ENCODER,
-        "Publishes a live stream by WHIP. Location names the session.",
-    )
-    .errors(&[ErrorCode::SdpMalformed, ErrorCode::SdpUnacceptable, ErrorCode::StreamDenied])
-    .query(&["txSecret", "txTime"]),
-    probe("/whip/live/{stream}"),
-    find("/whip/live/{stream}/{session}"),
-    trickle("/whip/live/{stream}/{session}", SECRET_URL),
-    end("/whip/live/{stream}/{session}", SECRET_URL),
-    offer(
-        "/whep/live/{stream}",
-        VIEWER,
-        "Plays a live stream by WHEP. Location names the session.",
-    )
-    .errors(&[ErrorCode::SdpMalformed, ErrorCode::SdpUnacceptable, ErrorCode::StreamDenied])
-    .query(&["txSecret", "txTime"]),
-    probe("/whep/live/{stream}"),
-    find("/whep/live/{stream}/{session}"),
-    trickle("/whep/live/{stream}/{session}", SECRET_URL),
-    end("/whep/live/{stream}/{session}", SECRET_URL),
 ];
 
-const fn offer(
+/// The `POST` of an offer to an endpoint.
+pub const fn offer(
     path: &'static str,
     right: Right<Anonymous>,
     summary: &'static str,
@@ -70,7 +46,8 @@ const fn offer(
         .errors(&[ErrorCode::SdpMalformed, ErrorCode::SdpUnacceptable])
 }
 
-const fn probe(path: &'static str) -> Endpoint<Anonymous> {
+/// The `GET` of an endpoint.
+pub const fn probe(path: &'static str) -> Endpoint<Anonymous> {
     Endpoint::get(
         path,
         Anonymous::PUBLIC,
@@ -79,13 +56,15 @@ const fn probe(path: &'static str) -> Endpoint<Anonymous> {
     .names_in_token()
 }
 
-const fn find(path: &'static str) -> Endpoint<Anonymous> {
+/// The `GET` of a session.
+pub const fn find(path: &'static str) -> Endpoint<Anonymous> {
     Endpoint::get(path, SECRET_URL, "Answers 204 while the session exists.")
         .names_in_token()
         .errors(&[ErrorCode::NotFound])
 }
 
-const fn trickle(path: &'static str, right: Right<Anonymous>) -> Endpoint<Anonymous> {
+/// The `PATCH` of a session.
+pub const fn trickle(path: &'static str, right: Right<Anonymous>) -> Endpoint<Anonymous> {
     Endpoint::patch(
         path,
         right,
@@ -96,7 +75,8 @@ const fn trickle(path: &'static str, right: Right<Anonymous>) -> Endpoint<Anonym
     .errors(&[ErrorCode::NotFound, ErrorCode::PreconditionFailed])
 }
 
-const fn end(path: &'static str, right: Right<Anonymous>) -> Endpoint<Anonymous> {
+/// The `DELETE` of a session.
+pub const fn end(path: &'static str, right: Right<Anonymous>) -> Endpoint<Anonymous> {
     Endpoint::delete(path, right, "Ends the session.")
         .names_in_token()
         .errors(&[ErrorCode::NotFound])

@@ -9,8 +9,8 @@ use proto::{
 };
 use rooms_signal::node_api::{Leave, NodeError};
 
-/// A viewer of a room without tracks may ask again after this long.
-pub(super) const NOTHING_RETRY_AFTER: Duration = Duration::from_secs(2);
+/// A viewer who finds nothing to watch may ask again after this long.
+pub const NOTHING_RETRY_AFTER: Duration = Duration::from_secs(2);
 
 /// No published track can be received by the viewer.
 pub(super) fn nothing_published() -> Error {
@@ -27,12 +27,6 @@ pub(super) fn nothing_fits() -> Error {
 /// None of the sections that a client sends on was taken.
 pub(super) fn nothing_taken() -> Error {
     super::unacceptable("no codec of the offer can be used with its parameters")
-}
-
-/// A fragment is meant for an ICE session that is over.
-pub(super) fn precondition_failed() -> Error {
-    let message = "the entity tag or user name fragment is not of the current ICE session";
-    NodeError::new(ErrorCode::PreconditionFailed, message).into()
 }
 
 /// Why a session ended before it was up.

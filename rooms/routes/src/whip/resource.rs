@@ -4,26 +4,27 @@ use std::time::Duration;
 
 use axum::{
     extract::{Request, State},
-    middleware::Next,
+    middleware::{Next, from_fn_with_state},
     response::Response,
+    routing::MethodRouter,
 };
-use cluster_http::{Error, body};
+use cluster_http::{Error, body, forward::ForwardError};
 use proto::id::NodeId;
 use rooms_signal::whip::sdpfrag::FRAGMENT_BYTES_MAX;
 
-use crate::{GatewayState, forward::ForwardError};
+use crate::api::RoomsApi;
 
 /// Longer than the mesh's idle timeout: no other node can serve the resource, so a busy one must
 /// not be taken for dead.
 const NODE_WITHIN: Duration = Duration::from_secs(3);
 
 /// 32 hex digits: the node, then 112 bits of the thread's cryptographic generator.
-pub(super) fn mint_id(node: NodeId) -> String {
+pub fn mint_id(node: NodeId) -> String {
     format!("{:04x}{:028x}", node.0, rand::random::<u128>() >> 16)
 }
 
 /// Whether a text has the form of a session's id.
-pub(crate) fn is_resource_id(text: &str) -> bool {
+pub fn is_resource_id(text: &str) -> bool {
     node_of(text).is_some()
 }
 
@@ -34,8 +35,15 @@ fn node_of(id: &str) -> Option<NodeId> {
 
 /// Forwards requests for another node's resource. If that node is gone, so is the resource, and the
 /// local handler says so.
-pub(super) async fn route(
-    State(shared): State<GatewayState>,
+pub fn at_its_node<S: Clone + Send + Sync + 'static>(
+    api: &RoomsApi,
+    methods: MethodRouter<S>,
+) -> MethodRouter<S> {
+    methods.route_layer(from_fn_with_state(api.clone(), route))
+}
+
+async fn route(
+    State(shared): State<RoomsApi>,
     request: Request,
     next: Next,
 ) -> Result<Response, Error> {
@@ -46,7 +54,7 @@ pub(super) async fn route(
     // Read first, so that a slow client holds no stream.
     let ((head, body), limit) = (request.into_parts(), FRAGMENT_BYTES_MAX);
     let body = body::read(body, limit).await.map_err(|body::TooLarge| Error::TooLarge { limit })?;
-    let upstream = shared.forwarder.connect_within(node, &head.extensions, NODE_WITHIN).await;
+    let upstream = shared.forwarder.connect(node, &head.extensions, Some(NODE_WITHIN)).await;
     let request = Request::from_parts(head, body.into());
     match upstream {
         Ok(upstream) => upstream.send(request).await.map_err(|_| Error::OutcomeUnknown),

@@ -25,14 +25,15 @@ use tokio::{
 };
 
 use super::{
-    MediaDirection,
-    negotiation::{Negotiation, restart_credentials},
+    MediaDirection, PatchOutcome,
+    negotiation::Negotiation,
     offered_tracks::{Sources, publication, sending},
     refusal::{left, nothing_published, nothing_taken},
+    restart_credentials,
     sessions::SessionGuard,
     track_selection::{Slots, Viewer, something_to_watch},
 };
-use crate::GatewayState;
+use crate::state::CallState;
 
 /// Most tracks a viewer is remembered to have been refused.
 const REFUSED_MAX: usize = 256;
@@ -74,16 +75,9 @@ pub(super) struct Patch {
     pub(super) reply: oneshot::Sender<Result<PatchOutcome, Error>>,
 }
 
-/// What a fragment did.
-#[derive(Debug)]
-pub(super) enum PatchOutcome {
-    Trickled,
-    Restarted { fragment: String, etag: String },
-}
-
 /// A joined participant.
 pub(super) struct WhipResource {
-    shared: GatewayState,
+    shared: CallState,
     room: RoomName,
     sid: ParticipantSid,
     events: mpsc::Receiver<SessionEvent>,
@@ -105,7 +99,7 @@ pub(super) struct WhipResource {
 impl WhipResource {
     /// Runs a session from its first offer to its end. Reports through `reply` whether it came up.
     pub(super) async fn run(
-        shared: GatewayState,
+        shared: CallState,
         request: SessionRequest,
         seat: SessionGuard,
         mut commands: mpsc::Receiver<WhipCommand>,
@@ -132,7 +126,7 @@ impl WhipResource {
         session.leave().await;
     }
 
-    async fn join(shared: GatewayState, request: &SessionRequest) -> Result<Self, Error> {
+    async fn join(shared: CallState, request: &SessionRequest) -> Result<Self, Error> {
         let slots = Slots::of(&request.parsed);
         let viewer = (request.direction == MediaDirection::Whep).then(|| Viewer {
             identity: request.identity.clone(),
@@ -145,7 +139,7 @@ impl WhipResource {
         if let Some(viewer) = &viewer {
             something_to_watch(&shared, &request.room, viewer).await?;
         }
-        let (sender, events) = mpsc::channel(shared.config.limits.events_max);
+        let (sender, events) = mpsc::channel(shared.limits.events_max);
         let protocol = if viewer.is_some() { "whep" } else { "whip" };
         let join = Box::new(Join {
             room: request.room.clone(),
@@ -247,7 +241,7 @@ impl WhipResource {
             codecs: Vec::new(),
         };
         self.send_to_node(message).await?;
-        let until = Instant::now() + self.shared.config.limits.answer_after_max;
+        let until = Instant::now() + self.shared.limits.answer_after_max;
         let mut answered = None;
         loop {
             let event = timeout_at(until, self.events.recv()).await;
@@ -481,7 +475,7 @@ impl WhipResource {
 
     async fn send_to_node(&self, message: SessionMessage) -> Result<(), Error> {
         let request = ControlLoopRequest::Session { session: self.sid.clone(), message };
-        let patience = self.shared.config.limits.answer_after_max;
+        let patience = self.shared.limits.answer_after_max;
         let sent = self.shared.requests.send_timeout(request, patience).await;
         sent.map_err(|error| match error {
             mpsc::error::SendTimeoutError::Timeout(_) => Error::Overloaded,

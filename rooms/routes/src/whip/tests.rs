@@ -7,13 +7,12 @@ use proto::{
     media::{Codec, Source},
     room::{Participant, model::Audience},
 };
-use rooms_signal::whip::offer::parse_offer;
-
-use super::receiving;
-use crate::{
-    testing::participant,
-    whip::track_selection::{Slots, Viewer},
+use rooms_signal::{
+    fixtures::participant,
+    whip::{fixtures::receiving, offer::parse_offer},
 };
+
+use super::track_selection::{Slots, Viewer};
 
 fn viewer(audio: usize, video: usize) -> Viewer {
     Viewer {

@@ -15,7 +15,7 @@ use rooms_signal::{
 };
 
 use super::refusal::{nothing_fits, nothing_published};
-use crate::GatewayState;
+use crate::state::CallState;
 
 /// How many tracks of each kind an offer has room for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -116,7 +116,7 @@ const fn rank(source: Source) -> u8 {
 
 /// Refuses a viewer before it joins when nothing could be shown to it: joining might open the room.
 pub(super) async fn something_to_watch(
-    shared: &GatewayState,
+    shared: &CallState,
     room: &RoomName,
     viewer: &Viewer,
 ) -> Result<(), Error> {

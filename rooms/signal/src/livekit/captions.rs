@@ -6,12 +6,14 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
 use livekit_protocol::{
     self as pb,
     data_packet::Value,
     data_stream::{Chunk, Header, Trailer},
 };
 use prost::Message as _;
+use proto::error::NodeError;
 
 const TOPIC: &str = "lk.transcription";
 const SEGMENT_ID: &str = "lk.segment_id";
@@ -34,6 +36,15 @@ pub struct Caption {
     pub language: String,
     /// What was said.
     pub text: String,
+}
+
+/// The way to a back end that reviews captions.
+pub trait CaptionReviewer: Send + Sync {
+    /// Whether it does so now.
+    fn reviews_captions(&self) -> bool;
+
+    /// Leaves a caption as it is, rewrites it, or refuses it, within a bounded time.
+    fn review<'a>(&'a self, caption: &'a mut Caption) -> BoxFuture<'a, Result<(), NodeError>>;
 }
 
 /// A final caption, and the packets that it came in.

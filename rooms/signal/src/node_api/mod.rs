@@ -1,7 +1,8 @@
-//! Interface between the gateway and the node: requests, replies and session events.
+//! Interface between the handlers of calls and the control loop: requests, replies and session
+//! events.
 //!
-//! The gateway holds no room state. It sends [`ControlLoopRequest`]s over one bounded queue and
-//! receives each session's [`SessionEvent`]s over a bounded queue of its own; a session that does
+//! The handlers hold no room state. They send [`ControlLoopRequest`]s over one bounded queue and
+//! receive each session's [`SessionEvent`]s over a bounded queue of its own; a session that does
 //! not drain its queue is ended by the node with [`Leave`] and a counter, never buffered without
 //! bound.
 
@@ -28,6 +29,7 @@ mod call;
 mod client;
 mod data_tracks;
 mod migration;
+mod observer;
 mod room_policy;
 mod roster;
 mod viewer;
@@ -37,6 +39,7 @@ pub use self::{
     client::RoomsClient,
     data_tracks::{DataTrackMessage, ReceivedDataTrack},
     migration::{ClientState, Migration},
+    observer::RoomObserver,
     room_policy::{HistoryPolicy, RoomPolicy},
     roster::{EncodeOnce, RosterEntry, RosterUpdate},
     viewer::ViewerMessage,

@@ -26,3 +26,9 @@ a=ice-pwd:0123456789012345678901\r\n\
 a=mid:1\r\n\
 a=sendonly\r\n\
 a=rtpmap:96 VP8/90000\r\n";
+
+/// The offer of [`SENDING`], to receive.
+#[must_use]
+pub fn receiving() -> String {
+    SENDING.replace("a=sendonly", "a=recvonly").replace("a=msid:stream sound\r\n", "")
+}

@@ -13,7 +13,6 @@ use proto::{
     error::{ErrorCode, NodeError},
     id::{EgressId, RoomName, StreamName},
 };
-use rooms_signal::streams::StreamClient;
 use state_calls::shares::ParticipantEgresses;
 use state_machine::{
     application_table::ApplicationTable,
@@ -26,6 +25,7 @@ use super::{
     recording_names::may_pass_for_another_stream,
     shares::{by_user, user_of},
 };
+use crate::stream_api::StreamClient;
 
 /// Most attempts of an unversioned update that conflicts with concurrent ones.
 const CHANGES_MAX: u32 = 8;

@@ -1,12 +1,11 @@
-//! Ingress logic shared by REST, the server API and WHIP: commands, ingest URLs, stream keys.
+//! Ingress logic shared by REST and the server API: commands, ingest URLs, stream keys.
 
 use axum::http::HeaderMap;
-use cluster_http::{Caller, Credentials, Error};
-use platform_auth::{AuthError, Claims, Token, stream_keys};
+use cluster_http::{Caller, Error};
+use platform_auth::stream_keys;
 use proto::{
     egress::Target,
     error::{ErrorCode, NodeError},
-    grant::{Grant, ParticipantKind, Permission},
     id::{IngressId, RoomName},
     ingress::{Ingress, IngressAction, IngressCommand, IngressParticipant, Input, StreamKey},
 };
@@ -164,51 +163,6 @@ impl LiveApi {
         let maker = self.log.read(move |rows| INGRESS_MAKERS.maker_of(rows, id.as_str())).await?;
         Ok(maker.is_some_and(|maker| maker.identity == user.identity))
     }
-
-    /// Verifies a token, or the stream key of a WHIP ingress in its place.
-    ///
-    /// # Errors
-    /// It is missing, invalid or revoked.
-    pub fn verify_token_or_key(&self, credentials: &Credentials<'_>) -> Result<Caller, Error> {
-        let token = credentials.token().ok_or(AuthError::Missing)?;
-        // Tokens have two dots, keys none.
-        if token.contains('.') {
-            return credentials.verify();
-        }
-        // Comparing digests gives nothing of a key away, however long it takes.
-        let digest = stream_keys::digest(token);
-        let is_it = |one: &&Ingress| match &one.input {
-            Input::Whip { key } => one.guest.enabled && stream_keys::stored_digest(key) == digest,
-            Input::Encoder { .. }
-            | Input::Stream { .. }
-            | Input::ViewedStream { .. }
-            | Input::Url { .. } => false,
-        };
-        let state = self.log.state();
-        let found = state.ingresses.ingresses().find(is_it);
-        let found = found.filter(|one| !state.withdrawn_keys.has_paused_ingress(&one.id));
-        let guest = found.ok_or(AuthError::Malformed)?.guest.clone();
-        self.log.require_active(guest.room.as_str())?;
-        Ok(Caller(claims(guest, self.clock.now().as_secs())))
-    }
-}
-
-/// What the key of an ingress allows.
-fn claims(guest: IngressParticipant, now_s: u64) -> Claims {
-    let IngressParticipant { room, identity, name, metadata, .. } = guest;
-    let token = Token::join(identity.as_str(), room.as_str(), now_s);
-    let permission = Permission { can_subscribe: false, ..Permission::default() };
-    let grant = Grant {
-        room_join: true,
-        room_create: true,
-        room: Some(room),
-        permission,
-        kind: ParticipantKind::Ingress,
-        name,
-        metadata,
-        ..Grant::default()
-    };
-    Claims { grant, ..Claims::new(String::new(), now_s, token) }
 }
 
 /// The WHIP endpoint of a room, whatever it is called.

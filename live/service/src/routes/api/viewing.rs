@@ -9,11 +9,11 @@ use proto::{
     ingress::ViewerAccess,
     link_keys::LinkMaker,
 };
-use rooms_signal::streams::{AdmittedViewer, StreamClient};
 use state_machine::endings::{self, Maker, Provenance, Thing};
 use state_streams::stream_details;
 
 use super::LiveApi;
+use crate::stream_api::{AdmittedViewer, StreamClient};
 
 /// A client that may play a stream.
 pub(crate) struct Viewer {

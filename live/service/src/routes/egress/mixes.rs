@@ -9,6 +9,7 @@ use platform_http::protojson::{
     ProtoJson,
     normalise::{self, Transport},
     pb,
+    pb::Json as _,
 };
 use proto::{
     egress::{Egress, EgressSpec},
@@ -132,10 +133,11 @@ async fn read_output(
     }
     let fields = body.get("output").and_then(Value::as_object);
     let mut fields = fields.cloned().unwrap_or_default();
-    normalise::rename("BypassSpec", &mut fields);
+    normalise::rename(pb::BypassSpec::shape(), &mut fields);
 
     // A setting in the wrong place would silently leave the costly defaults.
-    let ignored = normalise::normalise_fields("BypassSpec", &mut fields.clone(), Transport::Rest);
+    let ignored =
+        normalise::normalise_fields(pb::BypassSpec::shape(), &mut fields.clone(), Transport::Rest);
     if let Some(key) = ignored.map_err(Error::Field)?.first() {
         let message = format!("output: there is no field {key} in that place");
         return Err(NodeError::new(ErrorCode::MalformedRequest, message).into());

@@ -23,18 +23,20 @@ use cluster_http::{
     idempotency,
     rest::{idempotency_key, respond},
 };
-use platform_http::protojson::{ProtoJson, normalise, pb};
+use platform_http::protojson::{ProtoJson, normalise, pb, pb::Json as _};
 use proto::{
     egress::{Egress, EgressSpec},
     error::ErrorCode,
     id::RoomName,
 };
-use rooms_signal::streams::StreamClient;
 use serde::Deserialize;
 use tokio::time::Instant;
 
 use self::naming::NewEgress;
-use crate::routes::{LiveApi, api::egress::egress_id};
+use crate::{
+    routes::{LiveApi, api::egress::egress_id},
+    stream_api::StreamClient,
+};
 
 const ONE: &str = "/v1/rooms/{room}/egress";
 const NAMED: &str = "/v1/rooms/{room}/egress/{id}";
@@ -142,7 +144,7 @@ impl EgressPath {
 
 /// Reads the body. Its keys are renamed too: they tell null and empty lists from absent fields.
 fn read_spec(request: &mut SpecRequest) -> Result<pb::BypassSpec, Error> {
-    normalise::rename("BypassSpec", &mut request.fields);
+    normalise::rename(pb::BypassSpec::shape(), &mut request.fields);
     request.body()
 }
 

@@ -14,9 +14,11 @@ use proto::{
     error::NodeError,
     id::{EgressId, RoomName, StreamName},
 };
-use rooms_signal::streams::StreamClient;
 
-use crate::routes::{LiveApi, api::egress::is_minted};
+use crate::{
+    routes::{LiveApi, api::egress::is_minted},
+    stream_api::StreamClient,
+};
 
 /// A request to start an egress.
 pub(super) struct NewEgress<'a> {

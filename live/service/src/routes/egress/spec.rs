@@ -13,13 +13,15 @@ use proto::{
     media::Source,
     unit::Bitrate,
 };
-use rooms_signal::streams::{Pull, PullState};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use state_streams::stream_sessions::Video;
 
 use super::{images, recording};
-use crate::routes::api::egress::PlaybackUrls;
+use crate::{
+    routes::api::egress::PlaybackUrls,
+    stream_api::{Pull, PullState},
+};
 
 /// Targets that do not answer are tried again this often.
 const RETRY_EVERY: Duration = Duration::from_secs(30);

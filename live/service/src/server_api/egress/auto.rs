@@ -1,61 +1,44 @@
 //! Automatic egress: `egress` in `CreateRoom`, and in the `roomConfig` of a token or of a dispatch
 //! rule.
 
-use std::pin::Pin;
-
 use cluster_http::{Caller, Error, Provenance};
-use live_service::routes::egress_id;
+use futures_util::future::BoxFuture;
 use livekit_protocol as pb;
-use phone_service::{EgressMaker, RoomEgresses};
 use platform_auth::KeyGrant;
-use platform_runtime::spawn;
 use proto::{
     egress::{AutoEgress, EgressCommand, Layout, Selection, command::EgressAction},
     id::RoomName,
 };
+use rooms_routes::{AutoEgresses, EgressMaker};
 use state_machine::egress::{Egresses, is_automated};
 
 use super::{
-    Rpc, TwirpError,
+    TwirpError,
     encoding::Encoding,
-    request::{self, DirectFile, EgressRequest, other_storage},
+    request,
+    request::{DirectFile, EgressRequest, other_storage},
     spec::SpecReader,
 };
-use crate::GatewayState;
+use crate::routes::{LiveApi, egress_id};
 
-impl Rpc<'_> {
-    /// Checks the `egress` of `CreateRoom`, which is for back ends: the host of a room chooses no
-    /// paths and no receivers.
-    pub(in crate::livekit::twirp) async fn auto_egress(
-        &self,
-        room: &RoomName,
-        wanted: &pb::RoomEgress,
-    ) -> Result<AutoEgress, TwirpError> {
-        if self.caller.participant_room().is_some() {
-            return Err(Error::GrantMissing("roomCreate without roomJoin").into());
-        }
-        self.api.shared.read_auto_egress(&self.caller.key, room, wanted).await
-    }
-}
-
-impl GatewayState {
+impl LiveApi {
     /// Checks what a back end with `api_key` wants of a room, before that is opened.
-    pub(in crate::livekit::twirp) async fn read_auto_egress(
+    async fn read_auto_egress(
         &self,
         api_key: &str,
         room: &RoomName,
         wanted: &pb::RoomEgress,
     ) -> Result<AutoEgress, TwirpError> {
-        self.config.keys.require_grant(api_key, KeyGrant::RoomRecord).map_err(Error::from)?;
+        self.keys.require_grant(api_key, KeyGrant::RoomRecord).map_err(Error::from)?;
         let is_mixed = wanted.room.is_some() || wanted.participant.is_some();
         if is_mixed {
-            self.config.live.require_mixer().map_err(Error::from)?;
+            self.config.require_mixer().map_err(Error::from)?;
         }
         let mut auto = AutoEgress {
             room: room.clone(),
-            stream: self.live_api.stream_name(room, false),
+            stream: self.stream_name(room, false),
             account: api_key.to_owned(),
-            quota: self.config.live.quota,
+            quota: self.config.quota,
             composite: None,
             participant: None,
             track: None,
@@ -64,7 +47,7 @@ impl GatewayState {
         let reader = SpecReader { state: self, api_key, is_back_end: true };
         if let Some(composite) = &wanted.room {
             let mut spec = reader.read_with_exports(&request::composite(composite)?).await?;
-            spec.targets = self.live_api.store_targets(api_key, &spec.targets, &[]).await?;
+            spec.targets = self.store_targets(api_key, &spec.targets, &[]).await?;
             auto.composite = Some(spec);
         }
         if let Some(participant) = &wanted.participant {
@@ -81,7 +64,7 @@ impl GatewayState {
     }
 
     /// Has an open room start its egresses, unless it does so already.
-    pub(crate) async fn start_auto_egress(
+    async fn start_auto_egress(
         &self,
         provenance: &Provenance,
         auto: AutoEgress,
@@ -98,23 +81,6 @@ impl GatewayState {
         )
         .await?;
         Ok(())
-    }
-
-    /// The same for the `roomConfig.egress` of a participant who has joined. It does not wait, and
-    /// what cannot be done is logged: the participant is not the one to mend it.
-    pub(crate) fn start_auto_egress_of_token(&self, caller: &Caller, room: &RoomName) {
-        let wanted =
-            caller.token.room_config.as_ref().and_then(|config| config.other.get("egress"));
-        let Some(wanted) = wanted.filter(|wanted| !wanted.is_null()).cloned() else { return };
-        // The parser's message may quote the claim, and so the keys of a bucket.
-        let wanted = serde_json::from_slice(wanted.to_string().as_bytes())
-            .map_err(|_| TwirpError::invalid("it is no RoomEgress"));
-        let provenance = self.authenticator.provenance(caller);
-        let maker = EgressMaker { api_key: caller.key.clone(), provenance };
-        let (state, room) = (self.clone(), room.clone());
-        spawn::task(async move {
-            let _logged = state.try_auto_egress("a token", maker, room, wanted).await;
-        });
     }
 
     /// A failure is logged and counted, and its cause returned.
@@ -145,14 +111,38 @@ impl GatewayState {
     }
 }
 
-impl RoomEgresses for GatewayState {
-    fn start(
+impl AutoEgresses for LiveApi {
+    /// It is for back ends: the host of a room chooses no paths and no receivers.
+    fn check<'a>(
+        &'a self,
+        caller: &'a Caller,
+        room: &'a RoomName,
+        wanted: &'a pb::RoomEgress,
+    ) -> BoxFuture<'a, Result<AutoEgress, TwirpError>> {
+        Box::pin(async {
+            if caller.participant_room().is_some() {
+                return Err(Error::GrantMissing("roomCreate without roomJoin").into());
+            }
+            self.read_auto_egress(&caller.key, room, wanted).await
+        })
+    }
+
+    fn start<'a>(
+        &'a self,
+        provenance: &'a Provenance,
+        auto: AutoEgress,
+    ) -> BoxFuture<'a, Result<(), Error>> {
+        Box::pin(self.start_auto_egress(provenance, auto))
+    }
+
+    fn try_start(
         &self,
+        source: &'static str,
         maker: EgressMaker,
         room: RoomName,
-        wanted: pb::RoomEgress,
-    ) -> Pin<Box<dyn Future<Output = Result<(), String>> + Send + '_>> {
-        Box::pin(self.try_auto_egress("a dispatch rule", maker, room, Ok(wanted)))
+        wanted: Result<pb::RoomEgress, TwirpError>,
+    ) -> BoxFuture<'_, Result<(), String>> {
+        Box::pin(self.try_auto_egress(source, maker, room, wanted))
     }
 }
 

@@ -12,13 +12,13 @@ use proto::{
     },
     error::{ErrorCode, NodeError},
 };
-use rooms_signal::streams::BucketFolder;
 
 use super::{
     TwirpError,
     request::{DirectFile, EgressRequest, other_storage},
     spec::SpecReader,
 };
+use crate::stream_api::BucketFolder;
 
 /// The variables of paths. A room composite has the first four, and only a track has all.
 const VARIABLES: [&str; 8] = [
@@ -187,7 +187,7 @@ impl SpecReader<'_> {
     /// As [`Self::whole_bucket`]. Applications share the buckets, so each gets a folder in them.
     fn bucket(&self, s3: Option<&pb::S3Upload>) -> Result<Option<BucketFolder>, TwirpError> {
         let mut found = self.whole_bucket(s3)?;
-        let application = self.state.config.keys.application_of(self.api_key);
+        let application = self.state.keys.application_of(self.api_key);
         if let Some((found, application)) = found.as_mut().zip(application) {
             found.folder = format!("{}{application}/", found.folder);
         }
@@ -196,7 +196,7 @@ impl SpecReader<'_> {
 
     /// The bucket that an output names, or else that of `live.store`, if there is one.
     fn whole_bucket(&self, s3: Option<&pb::S3Upload>) -> Result<Option<BucketFolder>, TwirpError> {
-        let origin = self.state.config.live.origin.as_ref();
+        let origin = self.state.config.origin.as_ref();
         let Some(s3) = s3 else { return Ok(origin.and_then(|origin| origin.bucket(None))) };
 
         let unsupported = [

@@ -10,14 +10,14 @@ mod exports;
 mod file;
 mod request;
 mod spec;
-#[cfg(test)]
-mod tests;
 mod unified;
 mod web;
 mod webhooks;
 
-use cluster_http::Error;
-use live_service::routes::egress_id;
+use cluster_http::{
+    Error,
+    twirp::{Call, Outcome, TwirpError, room_name},
+};
 use livekit_protocol as pb;
 use proto::{
     egress::{Egress, EgressSpec, Target, command::StreamNaming},
@@ -27,15 +27,13 @@ use proto::{
 use rooms_signal::livekit::egress;
 
 use self::{request::EgressRequest, spec::SpecReader};
-use super::{
-    error::TwirpError,
-    room::{Outcome, Rpc, room_name},
-};
+use super::Rpc;
+use crate::routes::egress_id;
 
 impl Rpc<'_> {
-    /// Reads the body for `method` and does it.
-    pub(super) async fn call_egress(&self, method: &str, body: &[u8]) -> Outcome {
-        let form = self.form;
+    /// Reads the body for the call's method, and does it.
+    pub(super) async fn call_egress(&self) -> Outcome {
+        let Call { method, form, body, .. } = *self.call;
         match method {
             "StartRoomCompositeEgress" => self.start(request::composite(&form.read(body)?)?).await,
             "StartParticipantEgress" => self.start(request::participant(&form.read(body)?)?).await,
@@ -59,14 +57,13 @@ impl Rpc<'_> {
         self.caller.require_egress(&room)?;
         let id = egress_id(rand::random());
         let is_back_end = self.caller.grant.room.is_none();
-        let reader = SpecReader { state: &self.api.shared, api_key: &self.caller.key, is_back_end };
+        let reader = SpecReader { state: self.api, api_key: &self.caller.key, is_back_end };
         let spec = reader.read(&request).await?;
         let only_records = spec.recording.is_some() && spec.targets.is_empty();
         // Each has a stream of its own: callers run several for one room.
         let is_on_air = !only_records && !spec.ends_with_room();
-        let stream = StreamNaming::Exactly(self.api.shared.live_api.stream_name(&room, is_on_air));
-        let egress =
-            self.api.shared.live_api.start_egress(&self.caller, id, room, stream, spec).await?;
+        let stream = StreamNaming::Exactly(self.api.stream_name(&room, is_on_air));
+        let egress = self.api.start_egress(&self.caller, id, room, stream, spec).await?;
         self.form.write(&self.egress_info(&egress))
     }
 
@@ -80,8 +77,7 @@ impl Rpc<'_> {
             spec.layout = layout.clone();
             Ok(())
         };
-        let egress =
-            self.api.shared.live_api.update_egress_spec(&self.caller, egress, None, change).await?;
+        let egress = self.api.update_egress_spec(&self.caller, egress, None, change).await?;
         self.form.write(&self.egress_info(&egress))
     }
 
@@ -95,7 +91,7 @@ impl Rpc<'_> {
         }
         let egress = self.running(&request.egress_id)?;
         let (add, remove) = (&request.add_output_urls, &request.remove_output_urls);
-        let targets = self.api.shared.live_api.open_targets(&egress.spec.targets);
+        let targets = self.api.open_targets(&egress.spec.targets);
         let is_there = |url: &String| targets.iter().any(|target| target.plain.url == *url);
         if !remove.iter().all(is_there) {
             return Err(TwirpError::invalid("a URL to remove is not among the outputs"));
@@ -107,8 +103,7 @@ impl Rpc<'_> {
             spec.targets.extend(new.map(|url| Target { url: url.clone() }));
             Ok(())
         };
-        let egress =
-            self.api.shared.live_api.update_egress_spec(&self.caller, egress, None, change).await?;
+        let egress = self.api.update_egress_spec(&self.caller, egress, None, change).await?;
         self.form.write(&self.egress_info(&egress))
     }
 
@@ -121,7 +116,7 @@ impl Rpc<'_> {
             None if self.caller.grant.room_record => {}
             None => return Err(Error::GrantMissing("roomRecord").into()),
         }
-        let egresses = self.api.shared.live_api.egresses_for(&self.caller, room.as_ref());
+        let egresses = self.api.egresses_for(&self.caller, room.as_ref());
         let is_meant = |egress: &&Egress| {
             let id = &request.egress_id;
             let is_active = egress.runs() || egress.awaits_export();
@@ -129,7 +124,7 @@ impl Rpc<'_> {
         };
         let meant = egresses.iter().filter(is_meant);
         let mut items: Vec<_> = meant.map(|egress| self.egress_info(egress)).collect();
-        if let Some(web) = self.api.shared.web_egresses().filter(|_| room.is_none()) {
+        if let Some(web) = self.web.as_deref().filter(|_| room.is_none()) {
             items.extend(web.list(&self.caller.key, &request).await?);
         }
         self.form.write(&pb::ListEgressResponse { items, next_page_token: None })
@@ -140,12 +135,12 @@ impl Rpc<'_> {
             return self.form.write(&web.stop(&self.caller.key, &request.egress_id).await?);
         }
         let egress = self.running(&request.egress_id)?;
-        let stopped = self.api.shared.live_api.stop_egress(egress.id).await?;
+        let stopped = self.api.stop_egress(egress.id).await?;
         self.form.write(&self.egress_info(&stopped))
     }
 
     fn egress_info(&self, egress: &Egress) -> pb::EgressInfo {
-        egress::info(egress, self.api.shared.log.state().room_sid_of_egress(egress))
+        egress::info(egress, self.api.log.state().room_sid_of_egress(egress))
     }
 
     /// An egress that runs, if the token is good for its room.
@@ -154,7 +149,7 @@ impl Rpc<'_> {
         if !caller.grant.room_record && !caller.grant.room_admin {
             return Err(Error::GrantMissing("roomRecord").into());
         }
-        let egresses = self.api.shared.live_api.egresses_for(caller, caller.grant.room.as_ref());
+        let egresses = self.api.egresses_for(caller, caller.grant.room.as_ref());
         let egress = egresses.into_iter().find(|egress| egress.id.as_str() == id);
         let egress = egress.ok_or_else(|| Error::from(ErrorCode::MixNotFound))?;
         caller.require_egress(&egress.room)?;

@@ -11,7 +11,7 @@ use proto::egress::{
 };
 
 use super::{TwirpError, file, request::EgressRequest};
-use crate::GatewayState;
+use crate::routes::LiveApi;
 
 /// What the pieces of an export are called among the recordings.
 const PIECE_NAMES: &str = "{taskId}-{startTime}";
@@ -22,7 +22,7 @@ const IMAGE_S: u32 = 10;
 
 /// Reads the requests of one caller.
 pub(super) struct SpecReader<'a> {
-    pub(super) state: &'a GatewayState,
+    pub(super) state: &'a LiveApi,
     pub(super) api_key: &'a str,
     /// Whether a back end wrote the request. The host of a room chooses no paths and no receivers.
     pub(super) is_back_end: bool,

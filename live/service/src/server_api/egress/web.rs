@@ -1,17 +1,15 @@
 //! `StartWebEgress`: the request is checked here, and carried out by [`WebEgresses`].
 
-use std::sync::Arc;
-
 use livekit_protocol as pb;
-use rooms_signal::web_egress::{WebEgress, WebEgresses};
 
 use super::{Outcome, Rpc, TwirpError, encoding::Encoding, file, request::rtmp_urls};
+use crate::web_egress::{WebEgress, WebEgresses};
 
 impl Rpc<'_> {
     pub(super) async fn start_web_egress(&self, request: pb::WebEgressRequest) -> Outcome {
         self.caller.require_record_all()?;
         let absent = || TwirpError::unimplemented("this node does not record web pages");
-        let web = self.api.shared.web_egresses().ok_or_else(absent)?;
+        let web = self.web.as_deref().ok_or_else(absent)?;
         self.form.write(&web.start(&self.caller, read(&request)?).await?)
     }
 
@@ -19,8 +17,8 @@ impl Rpc<'_> {
     pub(super) fn web_egresses_with(
         &self,
         id: &str,
-    ) -> Result<Option<Arc<dyn WebEgresses>>, TwirpError> {
-        let web = self.api.shared.web_egresses().filter(|web| web.is_own(id));
+    ) -> Result<Option<&dyn WebEgresses>, TwirpError> {
+        let web = self.web.as_deref().filter(|web| web.is_own(id));
         if web.is_some() {
             self.caller.require_record_all()?;
         }

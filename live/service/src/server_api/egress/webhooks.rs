@@ -40,14 +40,14 @@ impl SpecReader<'_> {
         if !is_http || config.url.len() > Target::URL_BYTES_MAX {
             return Err("url is no http or https address of up to 2048 bytes");
         }
-        if let Some(origin) = &self.state.config.live.origin
+        if let Some(origin) = &self.state.config.origin
             && origin.refuses_target(&config.url).await
         {
             return Err("url leads to this machine or a private network; \
                         egress.private_networks allows it");
         }
 
-        let keys = &self.state.config.keys;
+        let keys = &self.state.keys;
         let api_key =
             if config.signing_key.is_empty() { self.api_key } else { &config.signing_key };
         let is_foreign = |own| Some(own) != keys.application_of(api_key);

@@ -9,7 +9,6 @@ use cluster_http::{
     path_prefix,
     rest::{Schemas, encode, respond},
 };
-use im_core::wire::pb::JSON_SCHEMAS;
 use serde_json::{Map, Value, json};
 
 use self::{examples::Example, operation_id::operation_id};
@@ -26,9 +25,13 @@ const DOCUMENT: Endpoint<Anonymous> =
     Endpoint::get("/v1/openapi.json", Anonymous::PUBLIC, "Returns this document.")
         .returns(Content::json::<Map<String, Value>>());
 
-/// Serves the document of `operations`.
-pub(super) fn router(operations: Vec<OperationSpec>, schemas: Vec<Schemas>) -> Router {
-    let text = Arc::new(LazyLock::new(move || encode(&document(&operations, &schemas))));
+/// Serves the document of `operations`. `messages` has the schemas of the protobuf messages.
+pub(super) fn router(
+    operations: Vec<OperationSpec>,
+    messages: &'static str,
+    schemas: Vec<Schemas>,
+) -> Router {
+    let text = Arc::new(LazyLock::new(move || encode(&document(&operations, messages, &schemas))));
     let serve = move || async move { respond((**text).clone().map(with_server)) };
     Router::new().route(DOCUMENT.operation.path, get(serve))
 }
@@ -43,10 +46,10 @@ fn with_server(document: Bytes) -> Bytes {
     [format!(r#"{{"servers":{servers},"#).as_bytes(), members].concat().into()
 }
 
-fn document(operations: &[OperationSpec], more: &[Schemas]) -> Value {
+fn document(operations: &[OperationSpec], messages: &str, more: &[Schemas]) -> Value {
     let examples = Example::all();
     let mut paths = Map::new();
-    let mut schemas: Map<_, _> = serde_json::from_str(JSON_SCHEMAS).unwrap_or_default();
+    let mut schemas: Map<_, _> = serde_json::from_str(messages).unwrap_or_default();
     for spec in operations.iter().copied().chain([DOCUMENT.operation]) {
         let mut operation = declared::describe(&spec, &mut schemas);
         let id = operation_id(spec.method, spec.path);

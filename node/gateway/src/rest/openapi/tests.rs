@@ -66,7 +66,8 @@ fn a_path_has_the_topic_with_the_longest_prefix_of_whole_segments() {
 
 #[test]
 fn the_first_sentence_of_a_route_is_its_summary_and_the_others_begin_its_description() {
-    let document = document(&im_server::rest::endpoints().operations, &[]);
+    let document =
+        document(&im_server::rest::endpoints().operations, proto_chat::JSON_SCHEMAS, &[]);
     let send = &document["paths"]["/v1/messages"]["post"];
     assert_eq!(send["summary"], "Sends a message.");
     assert!(send["description"].as_str().unwrap().starts_with("Repeated with the same cmid"));
@@ -89,7 +90,8 @@ async fn an_operation_has_the_bodies_of_its_handler_and_its_right_and_errors() {
 
 #[test]
 fn a_route_of_chats_table_has_the_fields_of_its_message_as_parameters() {
-    let document = document(&im_server::rest::endpoints().operations, &[]);
+    let document =
+        document(&im_server::rest::endpoints().operations, proto_chat::JSON_SCHEMAS, &[]);
     let names = |operation: &Value| -> Vec<Value> {
         let parameters = operation["parameters"].as_array().unwrap();
         parameters.iter().map(|parameter| parameter["name"].clone()).collect()

@@ -5,7 +5,7 @@ use platform_runtime::conditions;
 use reqwest::{Client, Method, header::HeaderMap};
 use serde_json::{Value, json};
 
-use crate::{Config, testing};
+use crate::{testing, testing::Config};
 
 struct Api {
     url: String,

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use cluster_log::LogClient;
 use futures_util::future::BoxFuture;
+use live_service::stream_api::{Origin, Playback, Stream, StreamClient};
 use parking_lot::Mutex;
 use platform_auth::VideoGrant;
 use proto::{
@@ -11,10 +12,7 @@ use proto::{
     link_keys::LinkMaker,
 };
 use reqwest::{Client, Method};
-use rooms_signal::{
-    node_api::{NodeError, ViewerMessage},
-    streams::{Origin, Playback, Stream, StreamClient},
-};
+use rooms_signal::node_api::{NodeError, ViewerMessage};
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 

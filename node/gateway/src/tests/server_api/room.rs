@@ -1,22 +1,15 @@
 //! Tests of the Twirp `RoomService`.
 
-use axum::http::StatusCode;
-use cluster_http::Error;
 use livekit_protocol as pb;
 use platform_auth::{Token, VideoGrant};
 use prost::Message;
 use proto::{
     error::{ErrorCode, Retry},
-    id::RoomName,
     media::Source,
 };
 use rooms_signal::node_api::{AdminAnswer, AdminCall, NodeError};
 use serde_json::{Value, json};
 
-use super::{
-    deduplicate::{NONCES_MAX, RecentNonces},
-    error::{TwirpCode, TwirpError},
-};
 use crate::testing::{self, Calls};
 
 fn answer(call: &AdminCall) -> Result<AdminAnswer, NodeError> {
@@ -354,48 +347,4 @@ async fn data_is_wrapped_for_clients_and_a_nonce_is_used_once() {
         "{}",
         calls[0]
     );
-}
-
-#[test]
-fn a_data_call_carries_a_user_packet_from_nobody() {
-    let request = pb::SendDataRequest {
-        room: "a".to_owned(),
-        data: b"hi".to_vec(),
-        topic: Some("t".to_owned()),
-        ..pb::SendDataRequest::default()
-    };
-    let call = super::room::data_call(RoomName::from("a"), request);
-    let AdminCall::SendData { payload, .. } = call else { panic!("{call:?}") };
-    let packet = pb::DataPacket::decode(payload).unwrap();
-    assert_eq!((packet.participant_identity.as_str(), packet.participant_sid.as_str()), ("", ""));
-    let Some(pb::data_packet::Value::User(user)) = packet.value else { panic!("no user packet") };
-    assert_eq!((user.payload.as_slice(), user.topic.as_deref()), (b"hi".as_slice(), Some("t")));
-}
-
-#[test]
-fn nonces_are_bounded_and_may_be_released() {
-    let nonces = RecentNonces::default();
-    let room = RoomName::from("a");
-    let nonce = |n: usize| (n as u128).to_be_bytes();
-    assert!((0..=NONCES_MAX).all(|n| nonces.claim(&room, &nonce(n))));
-    assert!(nonces.claim(&room, &nonce(0)), "the oldest was forgotten");
-    assert!(!nonces.claim(&room, &nonce(NONCES_MAX)));
-    assert!(nonces.claim(&RoomName::from("b"), &nonce(NONCES_MAX)), "rooms are apart");
-    nonces.release(&room, &nonce(NONCES_MAX));
-    assert!(nonces.claim(&room, &nonce(NONCES_MAX)));
-    assert!(nonces.claim(&room, b"") && nonces.claim(&room, b""), "no nonce is never the same");
-}
-
-#[test]
-fn every_code_but_internal_is_told_as_something_better_than_internal() {
-    for code in ErrorCode::ALL.iter().filter(|code| **code != ErrorCode::Internal) {
-        assert_ne!(TwirpCode::of(*code), TwirpCode::Internal, "{code}");
-    }
-}
-
-#[test]
-fn retry_travels_in_meta() {
-    let error = TwirpError::from(Error::RateLimited { after: std::time::Duration::from_secs(2) });
-    assert_eq!(error.code.status(), StatusCode::TOO_MANY_REQUESTS);
-    assert_eq!(error.meta["retry_after_ms"], "2000");
 }

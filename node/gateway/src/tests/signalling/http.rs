@@ -3,7 +3,6 @@
 use std::{io::Write as _, time::Duration};
 
 use cluster_http::rate_limit::{Limits, Rate};
-use gateway::Config;
 use platform_auth::{Keys, Token, VideoGrant};
 use proto::error::{ErrorCode, Retry};
 use rooms_signal::node_api::{ControlLoopRequest, NodeError};
@@ -13,9 +12,9 @@ use tokio::{
     time::timeout,
 };
 
-use crate::{
+use super::{
     client::{Client, Refused},
-    node_api::{NOW_S, Node, PATIENCE, config, keys, token},
+    node_api::{Config, NOW_S, Node, PATIENCE, config, keys, token},
 };
 
 /// One request by hand: status, headers and body as text.
@@ -131,7 +130,7 @@ async fn the_nodes_refusal_decides_the_status() {
 #[tokio::test]
 async fn a_draining_node_lets_nobody_new_in() {
     let node = Node::start(config()).await;
-    node.gateway.begin_drain();
+    node.api.begin_drain();
     let path = format!("?access_token={}", token("ada"));
     assert_eq!(refused(&node, &format!("/rtc{path}")).await.0, 503);
     let response = get(&node.address, &format!("/rtc/validate{path}")).await;

@@ -2,20 +2,19 @@
 
 use std::time::Duration;
 
-use cluster_http::Clock;
-use cluster_log::LogClient;
-use gateway::{Config, Gateway};
+use cluster_http::{ApiState, Clock, rate_limit::Limits};
 use platform_auth::{Keys, Token};
 use proto::{
-    id::{NodeId, ParticipantSid},
+    id::ParticipantSid,
     room::{Participant, Room, RoomSettings},
     time::LogTime,
 };
 use rooms_signal::node_api::{
     ControlLoopRequest, Join, JoinedSession, NodeError, SessionEvent, SessionMessage,
 };
-use state_registry::DOMAINS;
-use tokio::{net::TcpListener, sync::mpsc, time::timeout};
+use tokio::{sync::mpsc, time::timeout};
+
+use crate::testing;
 
 pub(crate) const NOW_S: u64 = 1_800_000_000;
 /// Everything expected happens within this; it is long because machines that run tests are busy.
@@ -23,7 +22,7 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(20);
 
 pub(crate) struct Node {
     pub(crate) address: String,
-    pub(crate) gateway: Gateway,
+    pub(crate) api: ApiState,
     requests: mpsc::Receiver<ControlLoopRequest>,
     joined: u32,
 }
@@ -39,8 +38,20 @@ impl Peer {
     }
 }
 
+/// The settings that these tests vary.
+pub(crate) struct Config {
+    pub(crate) limits: Limits,
+    pub(crate) resume_after_max: Duration,
+    pub(crate) dual_pc_agents: Vec<String>,
+}
+
 pub(crate) fn config() -> Config {
-    Config { keys: keys(), dev: true, ..Config::default() }
+    let testing::Config { gateway, calls, .. } = testing::config();
+    Config {
+        limits: gateway.limits,
+        resume_after_max: calls.resume_after_max,
+        dual_pc_agents: Vec::new(),
+    }
 }
 
 pub(crate) fn keys() -> Keys {
@@ -53,17 +64,14 @@ pub(crate) fn token(identity: &str) -> String {
 
 impl Node {
     pub(crate) async fn start(config: Config) -> Self {
-        let (requests_in, requests) = mpsc::channel(64);
-        let now = || LogTime(NOW_S * 1000);
-        let log = LogClient::in_memory(DOMAINS, NodeId(1), now);
-        let gateway = Gateway::new(config, requests_in, log, Clock::new(now));
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = listener.local_addr().unwrap().to_string();
-        let served = gateway.clone();
-        tokio::spawn(async move {
-            served.serve(listener, axum::Router::new(), std::future::pending()).await.unwrap();
-        });
-        Self { address, gateway, requests, joined: 0 }
+        let mut all = testing::config();
+        (all.gateway.keys, all.gateway.limits) = (keys(), config.limits);
+        all.calls.dev = true;
+        all.calls.resume_after_max = config.resume_after_max;
+        all.calls.dual_pc_agents = config.dual_pc_agents;
+        let testing::Served { url, api, requests, .. } =
+            testing::serve_at(all, Clock::new(|| LogTime(NOW_S * 1000))).await;
+        Self { address: url.replace("http://", ""), api, requests, joined: 0 }
     }
 
     pub(crate) async fn next(&mut self) -> ControlLoopRequest {

@@ -5,7 +5,6 @@ use std::{io::Write as _, time::Duration};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE};
 use cluster_http::rate_limit::Limits;
 use futures_util::SinkExt as _;
-use gateway::Config;
 use livekit_protocol as pb;
 use pb::{signal_request::Message as Signal, signal_response::Message as Response};
 use prost::Message as _;
@@ -13,9 +12,9 @@ use proto::room::LeaveReason;
 use rooms_signal::node_api::{Leave, Moved, SessionEvent, SessionMessage};
 use tokio_tungstenite::tungstenite;
 
-use crate::{
+use super::{
     client::Client,
-    node_api::{Node, Peer, config, token},
+    node_api::{Config, Node, Peer, config, token},
 };
 
 async fn joined(node: &mut Node, identity: &str) -> (Client, Peer) {
@@ -53,7 +52,7 @@ async fn a_participant_joins_gets_a_fresh_token_and_its_pings_answered() {
     );
     assert!(!peer.join.auto_subscribe && !peer.join.single_pc);
     let Some(Response::RefreshToken(fresh)) = client.next().await else { panic!() };
-    assert!(crate::node_api::keys().verify(&fresh, crate::node_api::NOW_S).is_ok());
+    assert!(super::node_api::keys().verify(&fresh, super::node_api::NOW_S).is_ok());
     client.send(Signal::PingReq(pb::Ping { timestamp: 7, rtt: 1 })).await;
     let Some(Response::PongResp(pong)) = client.next().await else { panic!() };
     assert_eq!(pong.last_ping_timestamp, 7);
@@ -257,7 +256,7 @@ async fn who_was_moved_comes_back_under_its_new_name() {
     let moved = Moved { room, participant, others: Vec::new() };
     peer.tell(SessionEvent::Moved(Box::new(moved))).await;
     let Some(Response::RoomMoved(moved)) = client.news().await else { panic!() };
-    assert!(crate::node_api::keys().verify(&moved.token, crate::node_api::NOW_S).is_ok());
+    assert!(super::node_api::keys().verify(&moved.token, super::node_api::NOW_S).is_ok());
     drop(client);
     let mut client = back(&node, "ada", "PA_moved").await;
     node.resync(&peer).await;

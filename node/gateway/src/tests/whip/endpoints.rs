@@ -16,16 +16,19 @@ use proto::{
     time::LogTime,
 };
 use reqwest::{Client, Method, RequestBuilder, Response};
-use rooms_signal::node_api::{
-    AdminAnswer, AdminCall, ControlLoopRequest, Join, JoinedSession, Leave, NodeError, Pc,
-    RosterEntry, RosterUpdate, Section, SessionEvent, SessionMessage,
+use rooms_routes::IceServer;
+use rooms_signal::{
+    node_api::{
+        AdminAnswer, AdminCall, ControlLoopRequest, Join, JoinedSession, Leave, NodeError, Pc,
+        RosterEntry, RosterUpdate, Section, SessionEvent, SessionMessage,
+    },
+    whip::fixtures::{SENDING, receiving},
 };
 use tokio::{sync::mpsc, task::JoinHandle};
 
-use super::{SENDING, receiving};
 use crate::{
-    IceServer,
-    testing::{self, NOW_S, participant},
+    testing,
+    testing::{NOW_S, participant},
 };
 
 const ANSWER: &str = "v=0\r\na=ice-lite\r\nm=audio 9 UDP/TLS/RTP/SAVPF 111\r\na=mid:0\r\n\
@@ -352,7 +355,7 @@ async fn sections_that_cannot_be_used_make_no_tracks() {
 #[tokio::test]
 async fn clients_are_told_of_the_servers_that_they_may_be_reached_by() {
     let mut config = testing::config();
-    config.ice_servers = vec![IceServer {
+    config.calls.ice.listed = vec![IceServer {
         urls: vec!["turn:turn.example:3478".to_owned()],
         username: "ada".to_owned(),
         credential: "a\"b".to_owned(),
@@ -583,7 +586,7 @@ async fn a_room_with_nothing_to_watch_asks_to_come_again_and_is_not_opened() {
 #[tokio::test]
 async fn a_draining_node_takes_no_sessions() {
     let served = testing::serve(testing::config()).await;
-    served.gateway.begin_drain();
+    served.api.begin_drain();
     let (url, requests) = (served.url, served.requests);
     let stage = Stage { url, client: Client::new(), requests };
     let response = stage.post("/whip/a", &testing::joiner("ada", "a"), SENDING).await.unwrap();

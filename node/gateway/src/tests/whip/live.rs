@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
+use live_service::stream_api::{Origin, Playback, Stream, StreamClient};
 use proto::{
     error::{ErrorCode, Retry},
     id::StreamName,
@@ -11,11 +12,10 @@ use proto::{
 use reqwest::{Client, Response};
 use rooms_signal::{
     node_api::{NodeError, ViewerMessage},
-    streams::{Origin, Playback, Stream, StreamClient},
+    whip::fixtures::{SENDING, receiving},
 };
 use tokio::sync::mpsc;
 
-use super::{SENDING, receiving};
 use crate::testing;
 
 const FRAGMENT: &str = "application/trickle-ice-sdpfrag";

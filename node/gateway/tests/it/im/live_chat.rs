@@ -2,6 +2,7 @@
 
 use im_core::wire::pb::{self, client_frame, server_frame::Body};
 use platform_auth::{Keys, Token};
+use rooms_signal::node_api::RoomObserver as _;
 
 use super::script::{Client, NOW_S, Script, World};
 

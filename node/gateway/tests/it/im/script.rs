@@ -6,15 +6,19 @@ use std::{
     time::Duration,
 };
 
-use cluster_http::Clock;
+use cluster_http::{Clock, part::Part as _};
 use cluster_log::LogClient;
+use cluster_mesh::{MemoryNetwork, Mesh};
 use futures_util::{SinkExt as _, StreamExt as _};
-use gateway::{Config, Gateway};
+use gateway::{Config, Gateway, MeshForwarder};
 use im_core::{
-    node_api::{NodeEvent, Request, RequestError},
+    requests::RequestError,
     wire::pb::{self, client_frame, server_frame::Body},
 };
-use im_server::{Chat, Mint};
+use im_server::{
+    Chat, Mint,
+    queue::{NodeEvent, Request},
+};
 use platform_auth::{Keys, Token, secret::Secret};
 use proto::{
     id::NodeId,
@@ -86,20 +90,20 @@ pub(crate) fn token(user: &str, claim: &str) -> String {
 
 impl World {
     pub(crate) async fn start(script: Script) -> Self {
-        let (requests_in, _) = mpsc::channel(1);
         let config = Config { keys: keys(), ..Config::default() };
         let now = || LogTime(NOW_S * 1000);
         let log = LogClient::in_memory(DOMAINS, NodeId(1), now);
-        let gateway = Gateway::new(config, requests_in, log, Clock::new(now));
+        let api = config.api_state(log, Clock::new(now));
         let (asks_in, asks) = mpsc::channel(1024);
         let (notices, notices_out) = mpsc::channel(1024);
-        let chat = Chat::new(&gateway.state().api, script.config.clone(), asks_in, Mint::system());
+        let chat = Chat::new(&api, script.config.clone(), asks_in, Mint::system());
         tokio::spawn(chat.clone().run(notices_out));
         let changes = Changes::default();
         tokio::spawn(node(asks, notices.clone(), script, Arc::clone(&changes)));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
-        let gateway = gateway.with_chat(chat.clone());
+        let mesh = Mesh::in_memory(&MemoryNetwork::default(), NodeId(1));
+        let gateway = Gateway::new(config, api, Arc::new(MeshForwarder::new(mesh)), chat.routes());
         tokio::spawn(async move {
             gateway.serve(listener, axum::Router::new(), std::future::pending()).await.unwrap();
         });

@@ -8,21 +8,20 @@ use proto::{
     id::{Identity, RoomName},
     room::RoomSettings,
 };
-use rooms_routes::agent_workers::livekit::dispatch_spec;
 use rooms_signal::node_api::ControlLoopRequest;
 use serde::Deserialize as _;
 use state_calls::agents::{
     AgentCommand, Agents, DispatchSpec, Opening, Pool, id_from, missing_specs,
 };
 
-use crate::GatewayState;
+use crate::{agent_workers::livekit::dispatch_spec, state::CallState};
 
 const CLAIM: &str = "roomConfig.agents";
 
 /// Dispatches the agents that a token names and its room lacks. This precedes the join and opens
 /// the room, so that the unnamed agent does not come in their place.
 pub(crate) async fn for_token(
-    shared: &GatewayState,
+    shared: &CallState,
     caller: &Caller,
     room: &RoomName,
     identity: &Identity,
@@ -60,7 +59,7 @@ pub(crate) fn count_refusal(error: &Error) {
 
 /// Dispatches a worker's agent to an open room that lacks it, for the worker's `simulate_job`. The
 /// protocol has no answer to that message.
-pub(super) async fn for_worker(shared: &GatewayState, pool: &Pool, room: RoomName) {
+pub(super) async fn for_worker(shared: &CallState, pool: &Pool, room: RoomName) {
     if !shared.log.state().applications.have_same_owner(&pool.namespace, room.as_str()) {
         tracing::info!(agent = pool.agent_name, %room, "simulate_job refused: another application");
         return;
@@ -93,7 +92,7 @@ pub(crate) fn specs(
 }
 
 /// How a caller opens a room, if a join with its token would.
-pub(crate) fn opening_for(shared: &GatewayState, caller: &Caller) -> Option<Opening> {
+pub(crate) fn opening_for(shared: &CallState, caller: &Caller) -> Option<Opening> {
     let policy = shared.config.rooms.get();
     let settings =
         || caller.room_settings(&policy.defaults).unwrap_or_else(|| policy.defaults.clone());

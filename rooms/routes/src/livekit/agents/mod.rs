@@ -17,15 +17,14 @@ use axum::{
 use cluster_http::{Caller, Error, Names, client_address::address, overloaded};
 use platform_auth::{AuthError, JOB_CLAIM, KeyGrant, KeySnapshot};
 use proto::id::RoomName;
-use rooms_routes::agent_workers::AgentService;
 use state_calls::agents::{Job, JobKey, Presence};
 use tokio::time::{Instant, timeout};
 
 use self::socket::WorkerSocket;
-use crate::GatewayState;
+use crate::{agent_workers::AgentService, state::CallState};
 
 /// The route of workers.
-pub(crate) fn router(shared: GatewayState, service: AgentService) -> Router {
+pub(crate) fn router(shared: CallState, service: AgentService) -> Router {
     Router::new()
         .route("/agent", get(enter))
         .route_layer(Extension(Names::InHandler))
@@ -33,7 +32,7 @@ pub(crate) fn router(shared: GatewayState, service: AgentService) -> Router {
 }
 
 /// Whether a request is the first join of an agent that has been assigned a job.
-pub(crate) fn is_expected_agent(shared: &GatewayState, parts: &Parts) -> bool {
+pub(crate) fn is_expected_agent(shared: &CallState, parts: &Parts) -> bool {
     let state = shared.log.state();
     if state.agents.is_empty() {
         return false;
@@ -46,11 +45,7 @@ pub(crate) fn is_expected_agent(shared: &GatewayState, parts: &Parts) -> bool {
 
 /// Refuses the join of an agent without a job in that room. One that was moved there keeps its
 /// other rights while its session lasts.
-pub(crate) fn check_job(
-    shared: &GatewayState,
-    caller: &Caller,
-    room: &RoomName,
-) -> Result<(), Error> {
+pub(crate) fn check_job(shared: &CallState, caller: &Caller, room: &RoomName) -> Result<(), Error> {
     let Some(id) = caller.token.other.get(JOB_CLAIM).and_then(|claim| claim.as_str()) else {
         return Ok(());
     };
@@ -59,7 +54,7 @@ pub(crate) fn check_job(
 }
 
 async fn enter(
-    State((shared, service)): State<(GatewayState, AgentService)>,
+    State((shared, service)): State<(CallState, AgentService)>,
     request: Request,
 ) -> Response {
     let (mut parts, _) = request.into_parts();
@@ -73,13 +68,13 @@ async fn enter(
 }
 
 async fn admit(
-    shared: GatewayState,
+    shared: CallState,
     service: AgentService,
     parts: &Parts,
     upgrade: WebSocketUpgrade,
 ) -> Result<Response, Error> {
     shared.limiter.join(Instant::now(), address(&parts.extensions))?;
-    let keys = KeySnapshot::of(&shared.config.keys);
+    let keys = KeySnapshot::of(&shared.keys);
     let caller = shared.authenticator.authenticate(parts)?;
     require_worker(&shared, &caller)?;
     if shared.draining() {
@@ -91,7 +86,7 @@ async fn admit(
     let caught_up = timeout(shared.limits.answer_after_max, shared.log.linearizable()).await;
     caught_up.map_err(|_| overloaded())??;
 
-    let limit = shared.config.limits.frame_bytes_max;
+    let limit = shared.limits.frame_bytes_max;
     let upgrade = upgrade.max_message_size(limit).max_frame_size(limit);
     Ok(upgrade.on_upgrade(async move |socket| {
         WorkerSocket::new(shared, socket, caller.0.key, keys).run(service).await;
@@ -102,12 +97,12 @@ async fn admit(
 /// A worker gets tokens for any room, signed with its own key. The tokens of agents have the grant
 /// `agent` too, and must not reach beyond their room by it. Authentication has checked that the key
 /// may sign [`KeyGrant::Agent`].
-fn require_worker(shared: &GatewayState, caller: &Caller) -> Result<(), Error> {
+fn require_worker(shared: &CallState, caller: &Caller) -> Result<(), Error> {
     if !caller.token.video.as_ref().is_some_and(|video| video.flag("agent")) {
         return Err(Error::GrantMissing("agent"));
     }
     if caller.grant.room.is_some() {
         return Err(Error::GrantMissing("agent for all rooms"));
     }
-    Ok(shared.config.keys.require_grant(&caller.key, KeyGrant::RoomJoin)?)
+    Ok(shared.keys.require_grant(&caller.key, KeyGrant::RoomJoin)?)
 }

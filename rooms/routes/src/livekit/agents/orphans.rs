@@ -12,7 +12,7 @@ use rooms_signal::node_api::{ControlLoopRequest, SessionMessage};
 use state_calls::agents::{Job, Presence, WorkerSocket};
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::GatewayState;
+use crate::state::CallState;
 
 /// An agent that is alive has resumed by then, or its worker has reconnected.
 const CHECK_EVERY: Duration = Duration::from_secs(3);
@@ -20,7 +20,7 @@ const CHECK_EVERY: Duration = Duration::from_secs(3);
 /// Ends an agent's session, which has just lost its socket, if its worker's socket is gone too.
 /// Dropping the handle calls that off.
 pub(crate) fn watch(
-    shared: GatewayState,
+    shared: CallState,
     room: RoomName,
     session: ParticipantSid,
 ) -> AbortOnDropHandle<()> {
@@ -37,7 +37,7 @@ pub(crate) fn watch(
     }))
 }
 
-fn is_orphan(shared: &GatewayState, room: &RoomName, session: &ParticipantSid) -> bool {
+fn is_orphan(shared: &CallState, room: &RoomName, session: &ParticipantSid) -> bool {
     let state = shared.log.state();
     let present = Presence::Present(session.clone());
     let mut running = state.agents.jobs_of(room).filter_map(Job::running);

@@ -10,16 +10,18 @@ use livekit_protocol as pb;
 use pb::server_message::Message as ServerMessage;
 use platform_auth::KeySnapshot;
 use proto::grant::Permission;
-use rooms_routes::agent_workers::{
-    AgentService, Connection, Order, Worker,
-    livekit::{self, AGENT_PROTOCOL, Encoding, Incoming, Registration},
-};
 use rooms_signal::livekit::signal::{DIALECT_VERSION, PROTOCOL};
 use state_calls::agents::{Pool, id_from};
 use tokio::time::{Instant, Interval, MissedTickBehavior, interval_at, sleep_until, timeout};
 
 use super::dispatch;
-use crate::GatewayState;
+use crate::{
+    agent_workers::{
+        AgentService, Connection, Order, Worker, livekit,
+        livekit::{AGENT_PROTOCOL, Encoding, Incoming, Registration},
+    },
+    state::CallState,
+};
 
 /// A worker has this long to register.
 const REGISTER_WITHIN: Duration = Duration::from_secs(10);
@@ -47,7 +49,7 @@ impl End {
 
 /// An open socket of a worker.
 pub(super) struct WorkerSocket {
-    shared: GatewayState,
+    shared: CallState,
     socket: WebSocket,
     /// The API key of the worker's token, which signs those of its jobs.
     key: String,
@@ -62,13 +64,13 @@ pub(super) struct WorkerSocket {
 
 impl WorkerSocket {
     pub(super) fn new(
-        shared: GatewayState,
+        shared: CallState,
         socket: WebSocket,
         key: String,
         keys: KeySnapshot,
     ) -> Self {
         let now = Instant::now();
-        let burst = shared.config.limits.frames_per_second.saturating_mul(BURST_S);
+        let burst = shared.limits.frames_per_second.saturating_mul(BURST_S);
         let mut pings = interval_at(now + PING_EVERY, PING_EVERY);
         pings.set_missed_tick_behavior(MissedTickBehavior::Delay);
         Self {
@@ -182,7 +184,7 @@ impl WorkerSocket {
         let Some(Ok(frame)) = frame else { return Err(End::ByWorker) };
         let now = Instant::now();
         self.heard_at = now;
-        let per_second = self.shared.config.limits.frames_per_second;
+        let per_second = self.shared.limits.frames_per_second;
         if let Err(wait) = self.bucket.take(now, per_second, per_second.saturating_mul(BURST_S)) {
             metrics::counter!("stoa_gateway_frames_delayed_total").increment(1);
             sleep_until(now + wait).await;
@@ -210,7 +212,7 @@ impl WorkerSocket {
     }
 
     async fn on_ping_due(&mut self) -> Result<(), End> {
-        if self.heard_at.elapsed() > self.shared.config.limits.idle_after_max {
+        if self.heard_at.elapsed() > self.shared.limits.idle_after_max {
             return Err(End::ByWorker);
         }
         // A node without peers keeps its workers, which have nowhere else to go.
@@ -279,7 +281,7 @@ impl WorkerSocket {
     }
 
     async fn send_frame(&mut self, frame: Message) -> Result<(), End> {
-        match timeout(self.shared.config.limits.send_timeout, self.socket.send(frame)).await {
+        match timeout(self.shared.limits.send_timeout, self.socket.send(frame)).await {
             Ok(Ok(())) => Ok(()),
             Ok(Err(_)) | Err(_) => Err(End::ByWorker),
         }

@@ -34,14 +34,14 @@ use super::{
     agents,
     session::{self, Entry},
 };
-use crate::{GatewayState, api::sessions::Arrival};
+use crate::{sessions::Arrival, state::CallState};
 
 mod peerless;
 mod resume;
 
 use rooms_signal::livekit::join_params::{Attempt, PROTOCOL_MIN};
 
-pub use self::peerless::admit_peerless;
+pub use self::peerless::AdmittedJoin;
 
 /// Bytes read from a socket at once. Requests are small, and there is one buffer a socket.
 const READ_BYTES: usize = 4 * 1024;
@@ -51,7 +51,7 @@ const WRITE_BYTES: usize = 4 * 1024;
 const WRITE_BYTES_MAX: usize = 128 * 1024 * 1024;
 
 /// Routes of the room signalling.
-pub(crate) fn router(shared: GatewayState) -> Router {
+pub(crate) fn router(shared: CallState) -> Router {
     Router::new()
         .route("/rtc", get(enter))
         .route("/rtc/", get(enter))
@@ -63,7 +63,7 @@ pub(crate) fn router(shared: GatewayState) -> Router {
         .with_state(shared)
 }
 
-async fn enter(State(shared): State<GatewayState>, request: Request) -> Response {
+async fn enter(State(shared): State<CallState>, request: Request) -> Response {
     let (parts, _) = request.into_parts();
     // From a copy, so that the request can still be forwarded with its upgrade.
     let upgrade = WebSocketUpgrade::from_request_parts(&mut parts.clone(), &()).await;
@@ -74,11 +74,11 @@ async fn enter(State(shared): State<GatewayState>, request: Request) -> Response
     }
 }
 
-async fn validate(State(shared): State<GatewayState>, request: Request) -> Response {
+async fn validate(State(shared): State<CallState>, request: Request) -> Response {
     let (parts, _) = request.into_parts();
     match check(&shared, &parts).await {
         Ok(()) => {
-            let seen = crate::proxy_faults::describe(&parts, shared.config.behind_proxy);
+            let seen = cluster_http::proxy_faults::describe(&parts, shared.config.behind_proxy);
             (seen, "success").into_response()
         }
         Err(error) => {
@@ -115,7 +115,7 @@ fn refuse(parts: &Parts, error: &Error) -> Response {
     error.plain()
 }
 
-async fn check(shared: &GatewayState, parts: &Parts) -> Result<(), Error> {
+async fn check(shared: &CallState, parts: &Parts) -> Result<(), Error> {
     let mut visit = AuthorizedJoin::read_current(shared, parts).await?;
     if shared.draining() {
         return Err(Error::Draining);
@@ -131,7 +131,7 @@ async fn check(shared: &GatewayState, parts: &Parts) -> Result<(), Error> {
 }
 
 async fn admit(
-    shared: &GatewayState,
+    shared: &CallState,
     parts: &Parts,
     upgrade: WebSocketUpgrade,
 ) -> Result<Response, Error> {
@@ -144,7 +144,7 @@ async fn admit(
         shared.limiter.charge_guest(&mut permit, room.as_str(), identity.as_str(), client)?;
     }
 
-    let limit = shared.config.limits.frame_bytes_max;
+    let limit = shared.limits.frame_bytes_max;
     let upgrade = upgrade
         .max_message_size(limit)
         .max_frame_size(limit)
@@ -164,15 +164,12 @@ async fn admit(
 
 /// Brings the participant in and starts its session, which waits for the socket. It does so in a
 /// task of its own: a client that hangs up half way leaves no participant behind without a session.
-async fn join(
-    shared: &GatewayState,
-    visit: AuthorizedJoin,
-) -> Result<mpsc::Sender<Arrival>, Error> {
+async fn join(shared: &CallState, visit: AuthorizedJoin) -> Result<mpsc::Sender<Arrival>, Error> {
     let shared = shared.clone();
     let mut span = platform_telemetry::traces::Span::child("join");
     span.set("stoa.room", &visit.room);
     let task = spawn::task(async move {
-        let (events_tx, events) = mpsc::channel(shared.config.limits.events_max);
+        let (events_tx, events) = mpsc::channel(shared.limits.events_max);
         let join = visit.join(&shared, events_tx);
         let asked = shared
             .rooms
@@ -188,7 +185,7 @@ async fn join(
 }
 
 fn start(
-    shared: &GatewayState,
+    shared: &CallState,
     visit: AuthorizedJoin,
     joined: JoinedSession,
     events: mpsc::Receiver<node_api::SessionEvent>,
@@ -213,7 +210,7 @@ struct AuthorizedJoin {
 
 impl AuthorizedJoin {
     /// An agent may come before this node knows its job.
-    async fn read_current(shared: &GatewayState, parts: &Parts) -> Result<Self, Error> {
+    async fn read_current(shared: &CallState, parts: &Parts) -> Result<Self, Error> {
         match Self::read(shared, parts) {
             Err(Error::Auth(platform_auth::AuthError::JobOver)) => {}
             read => return read,
@@ -222,7 +219,7 @@ impl AuthorizedJoin {
         Self::read(shared, parts)
     }
 
-    fn read(shared: &GatewayState, parts: &Parts) -> Result<Self, Error> {
+    fn read(shared: &CallState, parts: &Parts) -> Result<Self, Error> {
         let address = address(&parts.extensions);
         // One host of workers starts more agents in a burst than an address may otherwise bring.
         if let Err(limited) = shared.limiter.join(tokio::time::Instant::now(), address)
@@ -231,7 +228,7 @@ impl AuthorizedJoin {
             return Err(limited);
         }
         let query = parts.uri.query();
-        let keys = KeySnapshot::of(&shared.config.keys);
+        let keys = KeySnapshot::of(&shared.keys);
         let caller = shared.authenticator.for_join().authenticate(parts)?;
         let agent = user_agent(&parts.headers);
         let is_v1 = parts.uri.path().starts_with("/rtc/v1");
@@ -239,7 +236,7 @@ impl AuthorizedJoin {
         if is_v1 && dual_only.iter().any(|part| agent.contains(part.as_str())) {
             return Err(Error::NotFound);
         }
-        let limit = shared.config.limits.join_bytes_max;
+        let limit = shared.limits.join_bytes_max;
         let mut attempt = Attempt::from_query(query.unwrap_or_default(), limit)?;
         if is_v1 && !attempt.single_pc {
             return Err(Error::Malformed("join_request is missing"));
@@ -256,7 +253,7 @@ impl AuthorizedJoin {
     }
 
     /// The log decides between joins that come at once. This spares it the others.
-    fn check_application_limits(&self, shared: &GatewayState) -> Result<(), Error> {
+    fn check_application_limits(&self, shared: &CallState) -> Result<(), Error> {
         let Self { room, identity, caller, .. } = self;
         let state = shared.log.state();
         let is_owned = state.applications.owner(room.as_str()).is_some();
@@ -270,7 +267,7 @@ impl AuthorizedJoin {
     }
 
     /// Checks that a newcomer may enter, and prepares the room.
-    async fn before_join(&mut self, shared: &GatewayState, parts: &Parts) -> Result<(), Error> {
+    async fn before_join(&mut self, shared: &CallState, parts: &Parts) -> Result<(), Error> {
         if shared.draining() {
             return Err(Error::Draining);
         }
@@ -278,15 +275,15 @@ impl AuthorizedJoin {
         self.check_application_limits(shared)?;
         agents::check_job(shared, &self.caller, &self.room)?;
         agents::dispatch::for_token(shared, &self.caller, &self.room, &self.identity).await?;
-        shared.rooms_api.note_token(&self.caller).await;
+        shared.note_token(&self.caller).await;
         Ok(())
     }
 
     /// Checks that a newcomer may stay, and starts what the token asks for.
-    async fn after_join(&self, shared: &GatewayState) -> Result<(), Error> {
+    async fn after_join(&self, shared: &CallState) -> Result<(), Error> {
         self.check_after_join(shared).await?;
         // The departure of an earlier session may have ended the first note.
-        shared.rooms_api.note_token(&self.caller).await;
+        shared.note_token(&self.caller).await;
 
         // The room may have closed since the first call, and lost its dispatches.
         let dispatched =
@@ -299,15 +296,10 @@ impl AuthorizedJoin {
     }
 
     /// A resume is not asked: its participant is inside.
-    async fn require_admission(
-        &mut self,
-        shared: &GatewayState,
-        parts: &Parts,
-    ) -> Result<(), Error> {
+    async fn require_admission(&mut self, shared: &CallState, parts: &Parts) -> Result<(), Error> {
         self.check_meeting(shared, parts)?;
         let address = address(&parts.extensions);
         shared
-            .rooms_api
             .require_admission(&self.room, &self.identity, &mut self.caller.0.grant, address)
             .await?;
         // The node has caught up to check admission, and may know of an end or a removal now.
@@ -316,7 +308,7 @@ impl AuthorizedJoin {
     }
 
     /// A client that names its meeting must not reconnect into a later one of the same room.
-    fn check_meeting(&self, shared: &GatewayState, parts: &Parts) -> Result<(), Error> {
+    fn check_meeting(&self, shared: &CallState, parts: &Parts) -> Result<(), Error> {
         let mut query = parts.uri.query().unwrap_or_default().split('&');
         let Some(named) = query.find_map(|pair| pair.strip_prefix("meeting=")) else {
             return Ok(());
@@ -332,7 +324,7 @@ impl AuthorizedJoin {
     }
 
     /// A removal that reached the log just before the join has found nobody to remove.
-    async fn check_after_join(&self, shared: &GatewayState) -> Result<(), Error> {
+    async fn check_after_join(&self, shared: &CallState) -> Result<(), Error> {
         let Err(lapse) = shared.authenticator.for_join().check_not_revoked(&self.caller) else {
             return Ok(());
         };
@@ -347,7 +339,7 @@ impl AuthorizedJoin {
 
     fn join(
         &self,
-        shared: &GatewayState,
+        shared: &CallState,
         events: mpsc::Sender<node_api::SessionEvent>,
     ) -> node_api::Join {
         let mut grant = self.caller.grant.clone();
@@ -374,7 +366,7 @@ impl AuthorizedJoin {
         }
     }
 
-    fn profile(&self, shared: &GatewayState) -> Profile {
+    fn profile(&self, shared: &CallState) -> Profile {
         let config = &shared.config;
         let (unusable, unpublishable) = client::disabled_codecs(&self.attempt.client);
         let codecs = without(&without(&config.codecs, &unusable), &unpublishable);
@@ -393,7 +385,8 @@ impl AuthorizedJoin {
                 ..pb::ServerInfo::default()
             },
             ice_servers: config
-                .ice_servers
+                .ice
+                .listed
                 .iter()
                 .map(|server| pb::IceServer {
                     urls: server.urls.clone(),
@@ -414,7 +407,7 @@ impl AuthorizedJoin {
             auto_subscribe_data_tracks: self.attempt.auto_subscribe_data_tracks,
             reads_packet_trailers: client::reads_packet_trailers(&self.attempt.client),
             protocol: self.attempt.client.protocol.max(PROTOCOL_MIN),
-            data_bytes_max: config.limits.data_bytes_max,
+            data_bytes_max: shared.limits.data_bytes_max,
             token: self.caller.token.clone(),
             failover: if shared.log.reachable().len() > 1 {
                 Failover::Possible

@@ -9,7 +9,7 @@ use axum::{
     http::{HeaderValue, StatusCode, request::Parts},
     response::Response,
 };
-use cluster_http::{Error, rate_limit::SocketPermit};
+use cluster_http::{Error, forward::is_forwarded, rate_limit::SocketPermit};
 use proto::{
     id::{NodeId, ParticipantSid},
     room::ParticipantState,
@@ -25,10 +25,9 @@ use tokio::sync::mpsc;
 
 use super::AuthorizedJoin;
 use crate::{
-    GatewayState,
-    api::sessions::Arrival,
-    forward::is_forwarded,
-    livekit::session::{self, Entry},
+    livekit::{session, session::Entry},
+    sessions::Arrival,
+    state::CallState,
 };
 
 /// On a forwarded resume: the forwarding node is stopping too, and cannot take the session.
@@ -38,7 +37,7 @@ const RESPONSE_WITHIN: Duration = Duration::from_secs(2);
 
 /// Resumes a session. An unknown session is reported over the socket, where clients expect it.
 pub(super) async fn resume(
-    shared: &GatewayState,
+    shared: &CallState,
     parts: &Parts,
     (mut visit, sid): (AuthorizedJoin, ParticipantSid),
     permit: SocketPermit,
@@ -80,7 +79,7 @@ pub(super) async fn resume(
 
 /// Whether a stopping node leaves this resume to another node. A client that came directly may know
 /// no other address, so it is refused only if a proxy can try the next node.
-async fn is_released(shared: &GatewayState, parts: &Parts, sid: &ParticipantSid) -> bool {
+async fn is_released(shared: &CallState, parts: &Parts, sid: &ParticipantSid) -> bool {
     let is_forwarded = is_forwarded(&parts.extensions);
     let has_alternative = if is_forwarded {
         !parts.headers.contains_key(DRAINING_HEADER)
@@ -94,7 +93,7 @@ async fn is_released(shared: &GatewayState, parts: &Parts, sid: &ParticipantSid)
 
 /// The participant that the token names, if it is this session and the log places it elsewhere.
 fn hosted_elsewhere(
-    shared: &GatewayState,
+    shared: &CallState,
     visit: &AuthorizedJoin,
     sid: &ParticipantSid,
 ) -> Option<JoinedSession> {
@@ -109,8 +108,8 @@ fn hosted_elsewhere(
 }
 
 /// The host's response; `None` if it is silent or gives the session up.
-async fn forward(shared: &GatewayState, parts: &Parts, host: NodeId) -> Option<Response> {
-    let upstream = shared.forwarder.connect(host, &parts.extensions).await.ok()?;
+async fn forward(shared: &CallState, parts: &Parts, host: NodeId) -> Option<Response> {
+    let upstream = shared.forwarder.connect(host, &parts.extensions, None).await.ok()?;
     let mut request = Request::from_parts(parts.clone(), Body::empty());
     if shared.draining() {
         request.headers_mut().insert(DRAINING_HEADER, HeaderValue::from_static("1"));
@@ -132,11 +131,11 @@ fn can_migrate(visit: &AuthorizedJoin, joined: &JoinedSession) -> bool {
 
 /// Starts a session that takes the participant over when the client has sent its offer.
 fn migrate(
-    shared: &GatewayState,
+    shared: &CallState,
     visit: AuthorizedJoin,
     joined: JoinedSession,
 ) -> mpsc::Sender<Arrival> {
-    let (events_tx, events) = mpsc::channel(shared.config.limits.events_max);
+    let (events_tx, events) = mpsc::channel(shared.limits.events_max);
     let migration = Some(Box::new(visit.join(shared, events_tx)));
     let profile = Profile { failover: Failover::Migrated, ..visit.profile(shared) };
     let makers = shared.log.watch_ending(shared.authenticator.provenance(&visit.caller));

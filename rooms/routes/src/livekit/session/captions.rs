@@ -3,13 +3,12 @@
 
 use std::sync::Arc;
 
-use im_server::review::{ReviewKind, ReviewSubject, Reviewer};
 use proto::{
     id::{Identity, ParticipantSid},
     media::Delivery,
 };
 use rooms_signal::{
-    livekit::captions::FinalCaption,
+    livekit::captions::{CaptionReviewer, FinalCaption},
     node_api::{ControlLoopRequest, Requests, SessionMessage},
 };
 
@@ -18,7 +17,7 @@ use super::Session;
 /// A caption to review, and who got it.
 pub(super) struct CaptionReview {
     original: FinalCaption,
-    reviewer: Arc<dyn Reviewer>,
+    reviewer: Arc<dyn CaptionReviewer>,
     requests: Requests,
     session: ParticipantSid,
     to: Vec<Identity>,
@@ -30,8 +29,10 @@ impl Session {
     pub(super) fn final_captions(&mut self, message: &SessionMessage) -> Vec<CaptionReview> {
         let Some(reader) = &mut self.captions else { return Vec::new() };
         let SessionMessage::Data { to, to_sids, payload, .. } = message else { return Vec::new() };
-        let Some(chat) = self.shared.chat.get() else { return Vec::new() };
-        let Some(reviewer) = chat.reviewer_of(ReviewKind::Caption) else { return Vec::new() };
+        let reviewer = &self.shared.links.captions;
+        if !reviewer.reviews_captions() {
+            return Vec::new();
+        }
         let review = |original| CaptionReview {
             original,
             reviewer: Arc::clone(reviewer),
@@ -50,7 +51,7 @@ impl CaptionReview {
     pub(super) async fn run(self) {
         let Self { original, reviewer, requests, session, to, to_sids } = self;
         let mut caption = original.caption.clone();
-        let verdict = reviewer.review(ReviewSubject::Caption(&mut caption), "").await;
+        let verdict = reviewer.review(&mut caption).await;
         let text = verdict.map(|()| caption.text).unwrap_or_default();
         if text == original.caption.text {
             return;

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::Session;
-use crate::GatewayState;
+use crate::state::CallState;
 
 /// The request that is in flight, if there is one.
 #[derive(Default)]
@@ -44,7 +44,7 @@ impl Session {
 }
 
 async fn carry_out(
-    shared: &GatewayState,
+    shared: &CallState,
     requester: Requester,
     request: DataBlobRequest,
 ) -> Result<DataBlobAnswer, NodeError> {

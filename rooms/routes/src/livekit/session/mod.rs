@@ -39,8 +39,8 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::agents::orphans;
 use crate::{
-    GatewayState,
-    api::sessions::{Arrival, Handle},
+    sessions::{Arrival, Handle},
+    state::CallState,
 };
 
 mod captions;
@@ -70,7 +70,7 @@ pub(crate) struct Entry {
 }
 
 /// Starts a session. Its first socket goes to the sender that is returned.
-pub(crate) fn start(shared: &GatewayState, entry: Entry) -> mpsc::Sender<Arrival> {
+pub(crate) fn start(shared: &CallState, entry: Entry) -> mpsc::Sender<Arrival> {
     let (arrivals_tx, arrivals) = mpsc::channel(1);
     let handle = Handle {
         room: entry.joined.room.name.clone(),
@@ -116,7 +116,7 @@ pub(crate) async fn reject_unknown(arrival: Arrival, sid: &ParticipantSid) {
 }
 
 struct Session {
-    shared: GatewayState,
+    shared: CallState,
     registered: RegistryGuard,
     signal: Signal,
     key: String,
@@ -256,7 +256,7 @@ impl Session {
         let Arrival { socket, permit, opening } = arrival;
         self.greeted = true;
         self.orphan_watch = None;
-        self.link = Some(SignalSocket::new(socket, permit, &self.shared.config.limits));
+        self.link = Some(SignalSocket::new(socket, permit, &self.shared.limits));
         self.signal.handle_connected(now);
         for request in opening {
             self.signal.handle_request(now, request);
@@ -301,7 +301,7 @@ impl Session {
                 }
                 SignalOutput::Node(message) => {
                     if let SessionMessage::Data { to, payload, .. } = &*message
-                        && self.shared.sessions.answer_rpc(to, payload)
+                        && self.shared.back_end_rpcs.answer(to, payload)
                     {
                         continue;
                     }
@@ -330,9 +330,9 @@ impl Session {
 
     /// The embedded TURN server, with fresh credentials.
     fn turn_server(&self) -> Option<pb::IceServer> {
-        let turn = self.shared.config.turn.as_ref()?;
+        let turn = self.shared.config.ice.turn.as_ref()?;
         let (room, identity) = self.signal.room_and_identity();
-        let crate::IceServer { urls, username, credential } =
+        let crate::config::IceServer { urls, username, credential } =
             turn.issue(room, identity, self.shared.clock.now());
         Some(pb::IceServer { urls, username, credential })
     }
@@ -393,7 +393,7 @@ impl Session {
 
 /// A session's entry in the registry, gone with it.
 struct RegistryGuard {
-    shared: GatewayState,
+    shared: CallState,
     sid: ParticipantSid,
 }
 
@@ -439,12 +439,12 @@ fn encode(response: Response) -> Bytes {
     pb::SignalResponse { message: Some(response) }.encode_to_vec().into()
 }
 
-fn moment(shared: &GatewayState) -> Moment {
+fn moment(shared: &CallState) -> Moment {
     let since = Instant::now().saturating_duration_since(shared.started);
     let micros = u64::try_from(since.as_micros()).unwrap_or(u64::MAX);
     Moment { at: proto::time::Instant(micros), wall: shared.clock.now() }
 }
 
-fn instant(shared: &GatewayState, at: proto::time::Instant) -> Instant {
+fn instant(shared: &CallState, at: proto::time::Instant) -> Instant {
     shared.started + Duration::from_micros(at.0)
 }

@@ -9,6 +9,7 @@ use proto::{
     id::{Identity, RoomName},
     im::LiveChatId,
 };
+use rooms_signal::node_api::RoomObserver;
 use tokio::sync::Notify;
 
 /// A room event that affects the room's live chat.
@@ -44,53 +45,6 @@ impl OpenRooms {
         self.0.state.lock()
     }
 
-    /// A call was opened.
-    pub fn opened(&self, room: &RoomName) {
-        // A room whose name is not a valid live chat id has no live chat.
-        let Ok(room) = LiveChatId::try_from(room.as_str()) else { return };
-        let mut state = self.state();
-        if state.open.insert(room.clone()) {
-            state.events.push(OpenRoomEvent::Opened(room));
-            self.0.changed.notify_one();
-        }
-    }
-
-    /// A call is over.
-    pub fn closed(&self, room: &RoomName) {
-        if let Ok(room) = LiveChatId::try_from(room.as_str()) {
-            self.state().open.remove(&room);
-        }
-    }
-
-    /// A moderator removed a participant from a room.
-    pub fn removed(&self, room: &RoomName, identity: &Identity) {
-        let Ok(room) = LiveChatId::try_from(room.as_str()) else { return };
-        self.state().events.push(OpenRoomEvent::Removed(room, identity.clone()));
-        self.0.changed.notify_one();
-    }
-
-    /// Tokens for the meeting of a room may have ended.
-    pub fn rights_changed(&self, room: &RoomName, bearer: Option<Identity>) {
-        let event = OpenRoomEvent::RightsChanged(room.main_room().into(), bearer);
-        let mut state = self.state();
-        if state.events.last() != Some(&event) {
-            state.events.push(event);
-            self.0.changed.notify_one();
-        }
-    }
-
-    /// Replaces the set of open rooms after events were missed.
-    pub fn replace_all(&self, open: impl Iterator<Item = RoomName>) {
-        let open: BTreeSet<LiveChatId> =
-            open.filter_map(|room| LiveChatId::try_from(room.as_str()).ok()).collect();
-        let mut state = self.state();
-        let fresh = open.difference(&state.open).cloned().map(OpenRoomEvent::Opened);
-        let fresh: Vec<OpenRoomEvent> = fresh.collect();
-        state.events.extend(fresh);
-        state.open = open;
-        self.0.changed.notify_one();
-    }
-
     /// Whether the room of a live chat's name is open.
     pub fn is_open(&self, room: &LiveChatId) -> bool {
         self.state().open.contains(room)
@@ -108,11 +62,55 @@ impl OpenRooms {
     }
 }
 
+impl RoomObserver for OpenRooms {
+    fn opened(&self, room: &RoomName) {
+        // A room whose name is not a valid live chat id has no live chat.
+        let Ok(room) = LiveChatId::try_from(room.as_str()) else { return };
+        let mut state = self.state();
+        if state.open.insert(room.clone()) {
+            state.events.push(OpenRoomEvent::Opened(room));
+            self.0.changed.notify_one();
+        }
+    }
+
+    fn closed(&self, room: &RoomName) {
+        if let Ok(room) = LiveChatId::try_from(room.as_str()) {
+            self.state().open.remove(&room);
+        }
+    }
+
+    fn removed(&self, room: &RoomName, identity: &Identity) {
+        let Ok(room) = LiveChatId::try_from(room.as_str()) else { return };
+        self.state().events.push(OpenRoomEvent::Removed(room, identity.clone()));
+        self.0.changed.notify_one();
+    }
+
+    fn rights_changed(&self, room: &RoomName, bearer: Option<Identity>) {
+        let event = OpenRoomEvent::RightsChanged(room.main_room().into(), bearer);
+        let mut state = self.state();
+        if state.events.last() != Some(&event) {
+            state.events.push(event);
+            self.0.changed.notify_one();
+        }
+    }
+
+    fn replace_all(&self, open: Vec<RoomName>) {
+        let open: BTreeSet<LiveChatId> =
+            open.iter().filter_map(|room| LiveChatId::try_from(room.as_str()).ok()).collect();
+        let mut state = self.state();
+        let fresh = open.difference(&state.open).cloned().map(OpenRoomEvent::Opened);
+        let fresh: Vec<OpenRoomEvent> = fresh.collect();
+        state.events.extend(fresh);
+        state.open = open;
+        self.0.changed.notify_one();
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use proto::im::LiveChatId;
 
-    use super::{OpenRoomEvent, OpenRooms};
+    use super::{OpenRoomEvent, OpenRooms, RoomObserver as _};
 
     fn room(name: &str) -> LiveChatId {
         LiveChatId::try_from(name).unwrap()
@@ -122,14 +120,14 @@ mod tests {
     async fn a_call_is_told_once_however_often_it_is_said_to_be_open() {
         let calls = OpenRooms::default();
         calls.opened(&"hall".into());
-        calls.replace_all(["hall".into(), "yard".into()].into_iter());
+        calls.replace_all(vec!["hall".into(), "yard".into()]);
         assert_eq!(
             calls.next().await,
             [OpenRoomEvent::Opened(room("hall")), OpenRoomEvent::Opened(room("yard"))]
         );
         calls.removed(&"hall".into(), &"ada".into());
         assert_eq!(calls.next().await, [OpenRoomEvent::Removed(room("hall"), "ada".into())]);
-        calls.replace_all(["yard".into()].into_iter());
+        calls.replace_all(vec!["yard".into()]);
         assert!(!calls.is_open(&room("hall")) && calls.is_open(&room("yard")));
         calls.closed(&"yard".into());
         assert!(!calls.is_open(&room("yard")));

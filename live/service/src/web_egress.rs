@@ -1,0 +1,3 @@
+//! The interface to the recording of web pages.
+
+pub use rooms_signal::web_egress::*;
