@@ -8,9 +8,12 @@ use proto::{
     store::{Direction, View},
     time::LogTime,
 };
-use state_chat::model::{
-    Actor, Answer, Body, ChatAction, ChatCommand, ChatEvent, ChatReply, CommandOutput, Message,
-    Query, QueryKind, command::ConversationAction, query::PageOf,
+use state_chat::{
+    model::{
+        Actor, Answer, Body, ChatAction, ChatCommand, ChatEvent, ChatReply, CommandOutput, Message,
+        Query, QueryKind, Response, command::ConversationAction, query::PageOf,
+    },
+    to_wire,
 };
 
 use crate::fault::{Fault, require};
@@ -169,9 +172,9 @@ impl Transcript {
         let mut unread = 0;
         for (conversation, talk) in &self.conversations {
             let shown = history(rows, at, conversation)?;
-            let transcript: Vec<&Message> = talk.messages.values().collect();
+            let transcript: Vec<_> = talk.messages.values().map(to_wire::message).collect();
             let differs =
-                transcript.iter().zip(&shown).find(|(transcript, shown)| **transcript != *shown);
+                transcript.iter().zip(&shown).find(|(transcript, shown)| transcript != shown);
             require(differs.is_none() && transcript.len() == shown.len(), || {
                 format!(
                     "{conversation}: told {}, shown {}: {differs:?}",
@@ -202,27 +205,27 @@ impl Transcript {
         let mut sum = 0;
         for user in &self.users {
             let one = QueryKind::Conversation(user.clone(), conversation.clone());
-            let Ok(Answer::Conversation(view)) =
+            let Ok(Answer::Response(Response::Conversation(view))) =
                 state_chat::query(rows, at, &Query { viewer: Some(user.clone()), kind: one })
             else {
                 continue;
             };
-            let counted = if view.head.counts {
+            let counted = if view.no_unread {
+                0
+            } else {
                 let place = |seq| (conversation.clone(), user.clone(), seq);
                 let blocked = blocked_in(rows, at, user, conversation);
                 let shown = |message: &&Message| {
                     !self.hidden.contains(&place(message.seq))
                         && !message.sender.as_ref().is_some_and(|sender| blocked.contains(sender))
                 };
-                unread(talk.messages.values().filter(shown), user, view.member.read)
-            } else {
-                0
+                unread(talk.messages.values().filter(shown), user, Sequence(view.read))
             };
             require(view.unread == counted, || {
                 format!("{user} has {} unread in {conversation}, not {counted}", view.unread)
             })?;
-            require(view.head.head.0 == talk.head, || {
-                format!("{conversation} is at {}, expected {}", view.head.head, talk.head)
+            require(view.head == talk.head, || {
+                format!("{conversation} is at {}, expected {}", view.head, talk.head)
             })?;
             sum += counted;
         }
@@ -230,12 +233,12 @@ impl Transcript {
     }
 
     fn friends_agree(&self, rows: &dyn View, at: LogTime) -> Result<u64, Fault> {
-        let mut friends: BTreeSet<(UserId, UserId)> = BTreeSet::new();
+        let mut friends: BTreeSet<(String, String)> = BTreeSet::new();
         for user in &self.users {
             let kind = QueryKind::Friends(user.clone(), PageOf { after: None, limit: PAGE });
             let answer = state_chat::query(rows, at, &Query { viewer: None, kind });
-            if let Ok(Answer::Friends(page)) = answer {
-                friends.extend(page.rows.into_iter().map(|(peer, _)| (user.clone(), peer)));
+            if let Ok(Answer::Response(Response::Friends(page))) = answer {
+                friends.extend(page.friends.into_iter().map(|peer| (user.to_string(), peer.user)));
             }
         }
         let lone = friends.iter().find(|(a, b)| !friends.contains(&(b.clone(), a.clone())));
@@ -253,8 +256,8 @@ fn blocked_in(
 ) -> BTreeSet<UserId> {
     let kind = QueryKind::Blocks(user.clone(), PageOf { after: None, limit: PAGE });
     match state_chat::query(rows, at, &Query { viewer: None, kind }) {
-        Ok(Answer::Blocks(page)) if conversation.group().is_some() => {
-            page.rows.into_iter().map(|(peer, _)| peer).collect()
+        Ok(Answer::Response(Response::Users(page))) if conversation.group().is_some() => {
+            page.users.iter().filter_map(|peer| peer.parse().ok()).collect()
         }
         _ => BTreeSet::new(),
     }
@@ -289,7 +292,7 @@ fn history(
     rows: &dyn View,
     at: LogTime,
     conversation: &ConversationId,
-) -> Result<Vec<Message>, Fault> {
+) -> Result<Vec<proto_chat::Message>, Fault> {
     let mut all = Vec::new();
     let mut from = Some(Sequence(1));
     while let Some(first) = from {
@@ -300,11 +303,11 @@ fn history(
             limit: PAGE,
         };
         let answer = state_chat::query(rows, at, &Query { viewer: None, kind });
-        let Ok(Answer::History(page)) = answer else {
+        let Ok(Answer::Response(Response::Messages(page))) = answer else {
             return Err(Fault(format!("{conversation} has no history: {answer:?}")));
         };
         all.extend(page.messages);
-        from = page.next;
+        from = page.next.map(Sequence);
     }
     Ok(all)
 }

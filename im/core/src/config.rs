@@ -4,7 +4,8 @@ use std::time::Duration;
 
 pub use platform_auth::secret::Secret;
 use proto::id::NodeId;
-use rooms_signal::open_rooms::OpenRooms;
+
+use crate::open_rooms::OpenRooms;
 
 /// Configuration of chat.
 #[derive(Clone, Debug)]

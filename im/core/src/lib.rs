@@ -1,6 +1,6 @@
 //! Chat protocol: wire format, requests, fan-out and soft state (presence, typing, live chat).
 //!
-//! The node makes all durable decisions ([`node_api`]). Codemap: [`wire`] codecs; [`requests`]
+//! The replicated state makes all durable decisions. Codemap: [`wire`] codecs; [`requests`]
 //! frames as commands and queries; [`hub`] sessions and fan-out; [`resume_buffer`] and
 //! [`send_queue`] backpressure for slow clients; [`live_chat`] ephemeral messages; [`token`] access
 //! tokens; [`links`] signed links to files.
@@ -9,7 +9,7 @@ pub mod config;
 pub mod hub;
 pub mod links;
 pub mod live_chat;
-pub mod node_api;
+pub mod open_rooms;
 pub mod requests;
 pub mod resume_buffer;
 pub mod send_queue;

@@ -14,13 +14,11 @@ use im_core::{
     hub::Hub,
     links::{LinkLogin, Links},
     live_chat::{ChatMember, LeaseRequest, LiveChats, Reactions, TokenRight},
-    node_api::{
-        CommandReply, CompletedCommand, InFlight, NodeEvent, NodeEvents, PeerMessage, Request,
-        RequestError, Requests,
-    },
-    resume_buffer::{Close, ResumeBuffer},
+    open_rooms::OpenRoomEvent,
+    requests::RequestError,
+    resume_buffer::{Close, InFlight, ResumeBuffer},
     token::{Bearer, TokenOrigin, Tokens, User},
-    wire::pb,
+    wire::{PeerMessage, pb},
 };
 use parking_lot::Mutex;
 use platform_auth::{Claims, Reloadable, secret::Secrets};
@@ -31,7 +29,6 @@ use proto::{
     id::NodeId,
     im::{LiveChatId, LiveChatLease, account::AccountState, id::UserId, reject::Reject},
 };
-use rooms_signal::open_rooms::OpenRoomEvent;
 use state_chat::{
     chat_invitations::ChatInvitations,
     model::{
@@ -53,6 +50,7 @@ use crate::{
     blocks::block_cache,
     file_access::link_generation,
     mint::Mint,
+    queue::{CommandReply, CompletedCommand, NodeEvent, NodeEvents, Request, Requests},
     review::{Reviewer, order::ReviewOrder},
 };
 

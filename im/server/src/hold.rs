@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use cluster_http::{Error, Provenance};
 use im_core::{
-    node_api::RequestError, requests::output, resume_buffer::ResumeBuffer,
+    requests::{RequestError, output},
+    resume_buffer::ResumeBuffer,
     wire::pb::server_frame::Body,
 };
 use proto::{
@@ -13,8 +14,8 @@ use proto::{
     im::{DeviceId, Profile, UserId},
 };
 use state_chat::{
-    ChatRows, callbacks,
-    callbacks::Callbacks,
+    ChatRows,
+    callbacks::{self, Callbacks},
     model::{
         Actor, ChatCommand, ChatReply,
         command::{Guard, RequestKey},

@@ -2,10 +2,15 @@
 //!
 //! It decides nothing that lasts: requests become commands of `state_chat` in the replicated log.
 //!
-//! Codemap: [`socket`] and [`rest`] the endpoints; [`log`] the way to the log and to other nodes;
-//! [`review`] what the back end is asked, and `hold` requests that wait for it; [`mint`] ids;
-//! [`oidc`] logins at an identity provider; [`ServiceContext`] what files, push, callbacks and SMS
-//! are started with.
+//! Codemap: [`socket`] and [`rest`] the endpoints; `applications` and `file_access` what a request
+//! may name; [`review`] what the back end is asked, and `hold` requests that wait for it; [`queue`]
+//! and [`log`] the way to the log and to other nodes; [`mint`] ids; [`oidc`] logins at an identity
+//! provider; [`files`] uploads; [`export`] a person's data as an archive; `blocks` blocks in soft
+//! state; `calls` calls in conversations; `device_prober` which devices are connected; `part` chat
+//! as a part of the node; [`ServiceContext`] what files, push, callbacks and SMS are started with.
+//!
+//! Live chats: `attendance` and `call_chat` those of calls; `viewers` those of streams;
+//! `live_moderation` hosts, slow mode and pins; `gifts`; `announcer` system messages.
 
 mod announcer;
 mod applications;
@@ -25,6 +30,8 @@ mod live_moderation;
 pub mod log;
 pub mod mint;
 pub mod oidc;
+mod part;
+pub mod queue;
 pub mod rest;
 pub mod review;
 pub mod socket;

@@ -12,7 +12,7 @@
 //! 2. Each replica passes the committed command, with the leader's time stamp, to
 //!    [`apply_at_level`], and writes the batch.
 //! 3. Nodes hand the events to the sockets they hold; endpoints return the reply, and read with
-//!    [`query()`].
+//!    [`query()`], which answers a client with the message that goes on the wire.
 //! 4. When [`QueryKind::NextDue`](crate::model::QueryKind::NextDue) is due, the leader proposes
 //!    `ChatAction::Expire`.
 //!
@@ -91,8 +91,8 @@
 //! follows them; `scheduled` messages that are sent later;
 //! `guard` conditions of late and repeated requests; `request_key` their keys;
 //! `idempotency` the keys of sends; `expiry` scheduled tasks; `housekeeping` their runner; `query`
-//! reading; `offline` reading for push; `people` search by name; `actor` caller verification;
-//! `moderator` who may judge whose messages;
+//! reading; [`to_wire`] rows as wire messages; `offline` reading for push; `people` search by name;
+//! `actor` caller verification; `moderator` who may judge whose messages;
 //! `traces` all that a user has left; `own_unread` own messages after the cursor;
 //! `sender_index` a group's messages by sender;
 //! `remains` what is left of a deleted application; `listing` the accounts of rosters;
@@ -162,6 +162,7 @@ pub mod sms;
 mod test_domains;
 mod thread;
 mod thread_cursor;
+pub mod to_wire;
 mod traces;
 mod tx;
 

@@ -4,8 +4,8 @@ use alloc::{string::String, vec::Vec};
 
 use proto::{
     im::{
-        Account, AccountState, ConversationId, Device, DeviceId, GroupId, Profile, Sequence,
-        UserId,
+        Account, AccountState, ConversationId, Device, DeviceId, GroupId, Profile, Reject,
+        Sequence, UserId,
         account::{Allowed, Credential},
     },
     level::{Level, Rule},
@@ -21,6 +21,7 @@ use crate::{
         command::{ExtraRules, RequestKey},
         group::JoinRequest,
         limit::{CONVERSATIONS_MAX, REQUESTS_MAX},
+        message::Edit,
     },
     mute, query, request_key,
     scan::Scan,
@@ -66,6 +67,24 @@ impl ChatRows<'_> {
     #[must_use]
     pub fn has_blocked(self, owner: &UserId, peer: &UserId) -> bool {
         self.0.get(key::block(owner, peer).bytes()).is_some()
+    }
+
+    /// When `owner` blocked `peer`.
+    #[must_use]
+    pub fn blocked_since(self, owner: &UserId, peer: &UserId) -> Option<LogTime> {
+        tx::read(self.0, &key::block(owner, peer)).map(|block| block.since)
+    }
+
+    /// When `owner` began to follow `peer`.
+    #[must_use]
+    pub fn following_since(self, owner: &UserId, peer: &UserId) -> Option<LogTime> {
+        tx::read(self.0, &key::following(owner, peer)).map(|follow| follow.since)
+    }
+
+    /// When `peer` began to follow `owner`.
+    #[must_use]
+    pub fn follower_since(self, owner: &UserId, peer: &UserId) -> Option<LogTime> {
+        tx::read(self.0, &key::follower(owner, peer)).map(|follow| follow.since)
     }
 
     /// Whether `owner` is active and takes private messages from `peer`.
@@ -183,6 +202,14 @@ impl ChatRows<'_> {
     #[must_use]
     pub fn message(self, conversation: &ConversationId, seq: Sequence) -> Option<Message> {
         tx::read(self.0, &key::message(conversation, seq))
+    }
+
+    /// The earlier forms of a message, the oldest first.
+    ///
+    /// # Errors
+    /// The conversation or the message is gone.
+    pub fn edits(self, conversation: &ConversationId, seq: Sequence) -> Result<Vec<Edit>, Reject> {
+        query::history::edits(self.0, None, conversation, seq)
     }
 
     /// Fills in a message's thread and the viewer's own reactions, as queries do.

@@ -6,15 +6,17 @@ use proto::im::{
     account::AccountState,
     id::{ConversationId, GroupId, Sequence, UserId},
 };
-use state_chat::model::{
-    conversation::Entity,
-    event::{ChatEvent, GroupPart, SessionEnd},
-    message::{Body as MessageBody, Message},
+use state_chat::{
+    model::{
+        conversation::Entity,
+        event::{ChatEvent, GroupPart, SessionEnd},
+        message::{Body as MessageBody, Message},
+    },
+    to_wire,
 };
 
 use super::Hub;
 use crate::{
-    requests::output,
     resume_buffer::{Close, ResumeBuffer},
     send_queue::QueueItem,
     wire::{
@@ -49,7 +51,7 @@ impl Hub {
                 if matches!(entity, Entity::Block(_)) {
                     self.blocks.forget(user);
                 }
-                let (entity, id, _) = output::entity(entity);
+                let (entity, id, _) = to_wire::entity(entity);
                 let changed = pb::Changed { user_seq: user_seq.0, entity: entity.into(), id };
                 let mut frame = Encoded::new(Body::Changed(changed));
                 self.notify(user, &mut frame, |frame| QueueItem::Change(frame, *user_seq));
@@ -187,7 +189,7 @@ impl Hub {
         {
             let Some(links) = links else {
                 let push =
-                    for_all.get_or_insert_with(|| Encoded::new(body(output::message(message))));
+                    for_all.get_or_insert_with(|| Encoded::new(body(to_wire::message(message))));
                 self.put(session, item(session.frame_of(push)));
                 continue;
             };
@@ -196,7 +198,7 @@ impl Hub {
             if let Some((_, push)) = by_makers.iter_mut().find(|(known, _)| *known == makers) {
                 self.put(session, item(session.frame_of(push)));
             } else {
-                let mut shown = output::message(message);
+                let mut shown = to_wire::message(message);
                 links.ending_with(&makers).add_to_message(&mut shown);
                 let mut push = Encoded::new(body(shown));
                 self.put(session, item(session.frame_of(&mut push)));

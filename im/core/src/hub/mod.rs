@@ -35,11 +35,10 @@ use remote_presence::RemoteState;
 
 use super::{
     links::Links,
-    node_api::PeerMessage,
     resume_buffer::{Close, ResumeBuffer},
     send_queue::QueueItem,
     wire::{
-        Encoded,
+        Encoded, PeerMessage,
         pb::{self, server_frame::Body},
     },
 };

@@ -8,10 +8,11 @@ use state_chat::{
         ChatAction,
         message::{Content, File, Preview},
     },
+    to_wire,
 };
 
 use super::{Kind, Links, address_in, pb};
-use crate::requests::{self, RequestActor, output};
+use crate::requests::{self, RequestActor};
 
 const DAY_MS: u64 = 86_400_000;
 const SMALL: Address = Address { file: FileId([0xab; 16]), variant: Variant::Small };
@@ -81,7 +82,7 @@ fn any_name_gives_one_segment() {
 #[test]
 fn a_forwarded_content_is_stored_as_the_first_one_was() {
     let stored = image(&format!("stoa:{}", SMALL.file), &format!("{SMALL};animated#L#;animated"));
-    let mut sent = output::content(&stored);
+    let mut sent = to_wire::content(&stored);
     at(0).add_to_content(&mut sent);
     let Some(Kind::Image(pb::Image { file: Some(file), large_thumbnail, blurhash, .. })) =
         &sent.kind
@@ -97,8 +98,8 @@ fn a_forwarded_content_is_stored_as_the_first_one_was() {
 #[test]
 fn other_addresses_pass_unchanged() {
     let stored = image("https://example.org/v1/files/7/a.jpg?until=1&sig=2", "stoa:own#part");
-    let mut sent = output::content(&stored);
+    let mut sent = to_wire::content(&stored);
     at(0).add_to_content(&mut sent);
-    assert_eq!(sent, output::content(&stored));
+    assert_eq!(sent, to_wire::content(&stored));
     assert_eq!(read(sent), stored);
 }

@@ -63,9 +63,8 @@ use sequencer::Sequencer;
 pub use viewer_pass::ViewerPass;
 
 use super::{
-    node_api::PeerMessage,
     resume_buffer::{Close, ResumeBuffer},
-    wire::pb,
+    wire::{PeerMessage, pb},
 };
 
 /// Most messages replayed to a joining client.

@@ -6,7 +6,7 @@ use prost::Message as _;
 use proto::id::NodeId;
 use tokio::time::Instant;
 
-use crate::{node_api::PeerMessage, wire::pb};
+use crate::wire::{PeerMessage, pb};
 
 /// Frames are gathered for this long.
 const BATCH_DELAY: Duration = Duration::from_millis(10);

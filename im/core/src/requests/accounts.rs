@@ -1,14 +1,10 @@
-//! Account and relationship requests and responses: conversion from and to the wire schema.
+//! Requests about accounts and relationships, read from the wire schema.
 
 use std::collections::BTreeMap;
 
 use cluster_http::Error;
-use proto::im::{
-    account::{
-        Account, AccountState, Allowed, ContactRules, CustomField, DeviceInfo, FriendRule,
-        Platform, Profile, Visibility,
-    },
-    id::UserId,
+use proto::im::account::{
+    Allowed, ContactRules, CustomField, FriendRule, Platform, Profile, Visibility,
 };
 use state_chat::model::{
     command::{
@@ -16,12 +12,9 @@ use state_chat::model::{
         RelationAction,
     },
     query::QueryKind,
-    relation::{Friend, FriendGroups, FriendRequest, Relation},
 };
 
-use super::{
-    ChatRequest, ParseResult, RequestActor, known, known_if_given, text, time, unless_zero,
-};
+use super::{ChatRequest, ParseResult, RequestActor, known, known_if_given, text, time};
 use crate::wire::pb::{self, client_frame::Body};
 
 pub(super) fn relation(body: Body, actor: &RequestActor<'_>) -> ParseResult {
@@ -87,7 +80,7 @@ pub(super) fn relation(body: Body, actor: &RequestActor<'_>) -> ParseResult {
         Body::FriendGroupList(_) => ChatRequest::query(QueryKind::FriendGroups(user)),
         Body::RelationGet(get) => {
             let peer = text::user(&get.user)?;
-            ChatRequest::query(QueryKind::Relation { user, peer }).with_subject(get.user)
+            ChatRequest::query(QueryKind::Relation { user, peer })
         }
         _ => return Err(Error::Unsupported("this request")),
     })
@@ -125,9 +118,7 @@ pub(super) fn account(body: Body, actor: &RequestActor<'_>) -> ParseResult {
         Body::DeviceRemove(remove) => {
             own(AccountAction::Logout { session: text::session(&remove.session)? })
         }
-        Body::AccountGet(_) => {
-            ChatRequest::query(QueryKind::Account(user.clone())).with_subject(user.to_string())
-        }
+        Body::AccountGet(_) => ChatRequest::query(QueryKind::Account(user)),
         Body::ContactRulesSet(set) => {
             own(AccountAction::ChangeRules(read_rules_change(&set.rules.unwrap_or_default())?))
         }
@@ -219,18 +210,6 @@ pub const fn read_platform(platform: pb::Platform) -> Platform {
     }
 }
 
-const fn write_platform(platform: Platform) -> pb::Platform {
-    match platform {
-        Platform::Web => pb::Platform::Web,
-        Platform::Ios => pb::Platform::Ios,
-        Platform::Android => pb::Platform::Android,
-        Platform::Windows => pb::Platform::Windows,
-        Platform::Mac => pb::Platform::Mac,
-        Platform::Linux => pb::Platform::Linux,
-        Platform::Other => pb::Platform::Other,
-    }
-}
-
 /// The contact rules of a new account: those that are given, and else the defaults.
 ///
 /// # Errors
@@ -255,115 +234,4 @@ fn read_rules_change(rules: &pb::ContactRules) -> Result<ContactRulesChange, Err
         invitations: known_if_given("invitations", rules.invitations)?.map(allowed),
         omits_zeros: false,
     })
-}
-
-fn write_rules(rules: ContactRules) -> pb::ContactRules {
-    let allowed = |allowed| match allowed {
-        Allowed::Anyone => pb::Allowed::Anyone,
-        Allowed::Friends => pb::Allowed::Friends,
-        Allowed::Nobody => pb::Allowed::Nobody,
-    };
-    let friends = match rules.friends {
-        FriendRule::Approval => pb::FriendRule::Approval,
-        FriendRule::Anyone => pb::FriendRule::Anyone,
-        FriendRule::Nobody => pb::FriendRule::Nobody,
-    };
-    pb::ContactRules {
-        friends: unless_zero(friends.into()),
-        messages: unless_zero(allowed(rules.messages).into()),
-        invitations: unless_zero(allowed(rules.invitations).into()),
-    }
-}
-
-/// An account in its wire form.
-pub fn write_account(user: &str, account: &Account) -> pb::Account {
-    let state = match account.state {
-        AccountState::Active => pb::AccountState::Active,
-        AccountState::Disabled => pb::AccountState::Disabled,
-        AccountState::Deleted => pb::AccountState::Deleted,
-    };
-    pb::Account {
-        user: user.to_owned(),
-        state: state.into(),
-        created_at: account.created_at.0,
-        rules: Some(write_rules(account.rules)),
-        listed: false,
-    }
-}
-
-pub(crate) fn write_profile(user: &str, profile: &Profile) -> pb::Profile {
-    let field = |field: &CustomField| {
-        let visibility = match field.visibility {
-            Visibility::Public => pb::Visibility::Public,
-            Visibility::Friends => pb::Visibility::Friends,
-            Visibility::Private => pb::Visibility::Private,
-        };
-        pb::CustomField {
-            value: unless_zero(field.value.clone()),
-            visibility: unless_zero(visibility.into()),
-        }
-    };
-    pb::Profile {
-        user: user.to_owned(),
-        name: profile.name.clone(),
-        avatar: profile.avatar.clone(),
-        about: profile.about.clone(),
-        gender: profile.gender.into(),
-        birthday: profile.birthday,
-        custom: profile.custom.iter().map(|(key, value)| (key.clone(), field(value))).collect(),
-        version: profile.version,
-    }
-}
-
-pub(crate) fn write_device(device: &DeviceInfo) -> pb::Device {
-    pb::Device {
-        id: device.device.to_string(),
-        session: device.session.to_string(),
-        platform: write_platform(device.platform).into(),
-        name: device.name.clone(),
-        since: device.since.0,
-        refreshed_at: device.refreshed_at.0,
-        expires_at: device.expires_at.0,
-    }
-}
-
-pub(crate) fn write_friend(user: &UserId, friend: &Friend) -> pb::Friend {
-    pb::Friend {
-        user: user.to_string(),
-        remark: friend.remark.clone(),
-        groups: friend.groups.iter().map(|number| u32::from(*number)).collect(),
-        since: friend.since.0,
-        source: friend.source.clone(),
-    }
-}
-
-pub(crate) fn write_request(user: &UserId, request: &FriendRequest) -> pb::FriendRequestInfo {
-    pb::FriendRequestInfo {
-        user: user.to_string(),
-        message: request.message.clone(),
-        source: request.source.clone(),
-        remark: request.remark.clone(),
-        at: request.at.0,
-        expires_at: request.expires_at.0,
-    }
-}
-
-pub(crate) fn write_friend_groups(groups: &FriendGroups) -> pb::FriendGroups {
-    let one = |(number, name): (&u16, &String)| pb::FriendGroup {
-        number: (*number).into(),
-        name: name.clone(),
-    };
-    pb::FriendGroups { groups: groups.names.iter().map(one).collect() }
-}
-
-pub(crate) fn write_relation(peer: &UserId, relation: &Relation) -> pb::Relation {
-    let request = |request: &FriendRequest| write_request(peer, request);
-    pb::Relation {
-        friend: relation.friend.as_ref().map(|friend| write_friend(peer, friend)),
-        blocked: relation.blocked.is_some(),
-        following: relation.following.is_some(),
-        follower: relation.follower.is_some(),
-        asked_by_peer: relation.asked_by_peer.as_ref().map(request),
-        asked_by_user: relation.asked_by_owner.as_ref().map(request),
-    }
 }

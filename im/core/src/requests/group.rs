@@ -1,4 +1,4 @@
-//! Group requests and responses: conversion from and to the wire schema.
+//! Requests about groups, read from the wire schema.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use proto::{
     id::ApplicationName,
     im::{
         Role,
-        id::{ClientKey, GroupId, UserId},
+        id::{ClientKey, GroupId},
     },
     time::LogTime,
 };
@@ -15,17 +15,11 @@ use state_chat::model::{
     command::{
         ChatAction, ExtraRules, GroupAction, GroupChange, GroupRulesChange, NewChannel, NewGroup,
     },
-    group::{
-        Announcement, Ban, GroupInfo, GroupKind, GroupRules, InviteRule, JoinRequest, JoinRule,
-        Member,
-    },
-    query::{CommunitySearch, GroupView, QueryKind},
+    group::{Announcement, GroupInfo, GroupKind, GroupRules, InviteRule, JoinRule},
+    query::{CommunitySearch, QueryKind},
 };
 
-use super::{
-    ChatRequest, ParseResult, RequestActor, content::name, known, known_if_given, output::millis,
-    text, time, unless_zero,
-};
+use super::{ChatRequest, ParseResult, RequestActor, known, known_if_given, text, time};
 use crate::wire::pb::{self, client_frame::Body};
 
 pub(super) fn read(body: Body, actor: &RequestActor<'_>) -> ParseResult {
@@ -255,29 +249,12 @@ pub const fn read_kind(kind: pb::GroupKind) -> GroupKind {
     }
 }
 
-const fn write_kind(kind: GroupKind) -> pb::GroupKind {
-    match kind {
-        GroupKind::Private => pb::GroupKind::Private,
-        GroupKind::Public => pb::GroupKind::Public,
-        GroupKind::Meeting => pb::GroupKind::Meeting,
-        GroupKind::Community => pb::GroupKind::Community,
-    }
-}
-
 /// A member's role from its wire form.
 pub const fn read_role(role: pb::Role) -> Role {
     match role {
         pb::Role::Member => Role::Member,
         pb::Role::Admin => Role::Admin,
         pb::Role::Owner => Role::Owner,
-    }
-}
-
-pub(crate) const fn write_role(role: Role) -> pb::Role {
-    match role {
-        Role::Member => pb::Role::Member,
-        Role::Admin => pb::Role::Admin,
-        Role::Owner => pb::Role::Owner,
     }
 }
 
@@ -343,94 +320,4 @@ fn read_rules(rules: &pb::GroupRules) -> Result<GroupRulesChange, Error> {
         retention: retention.transpose()?.map(Some),
         omits_zeros: false,
     })
-}
-
-fn write_rules(rules: &GroupRules, extra: ExtraRules) -> pb::GroupRules {
-    let join = match rules.join {
-        JoinRule::Free => pb::JoinRule::Free,
-        JoinRule::Approval => pb::JoinRule::Approval,
-        JoinRule::Closed => pb::JoinRule::Closed,
-    };
-    let invite = match rules.invite {
-        InviteRule::Members => pb::InviteRule::Members,
-        InviteRule::Admins => pb::InviteRule::Admins,
-        InviteRule::Nobody => pb::InviteRule::Nobody,
-    };
-    pb::GroupRules {
-        join: unless_zero(join.into()),
-        invite: unless_zero(invite.into()),
-        members_max: unless_zero(rules.members_max),
-        open_history: unless_zero(rules.open_history),
-        retention_ms: rules.retention.map(millis),
-        members_edit: extra.members_edit,
-        discoverable: extra.discoverable,
-        slow_mode_ms: extra.slow_mode.flatten().map(millis).and_then(unless_zero),
-    }
-}
-
-pub(crate) fn write(view: &GroupView) -> pb::Group {
-    let mut group = write_plain(&view.group, &view.value, view.extra_rules);
-    group.members = view.head.members;
-    group.version = view.head.version;
-    group.muted_all = view.head.muted;
-    if let Some(channel) = &view.channel {
-        group.community = channel.community.to_string();
-        group.private = channel.is_private;
-    }
-    // The viewer knows who it is.
-    group.member = view.member.as_ref().map(|member| write_member(None, member));
-    group
-}
-
-/// A group without what is counted with its conversation.
-pub fn write_plain(
-    id: &GroupId,
-    group: &state_chat::model::group::Group,
-    extra: ExtraRules,
-) -> pb::Group {
-    pb::Group {
-        id: id.to_string(),
-        conversation: format!("g:{id}"),
-        kind: write_kind(group.kind).into(),
-        owner: name(group.owner.as_ref()),
-        created_at: group.created_at.0,
-        dismissed: group.dismissed_at.is_some(),
-        name: group.info.name.clone(),
-        avatar: group.info.avatar.clone(),
-        about: group.info.about.clone(),
-        notice: group.info.notice.text.clone(),
-        custom: group.info.custom.clone(),
-        rules: Some(write_rules(&group.rules, extra)),
-        ..pb::Group::default()
-    }
-}
-
-pub(crate) fn write_member(user: Option<&UserId>, member: &Member) -> pb::Member {
-    pb::Member {
-        user: name(user),
-        role: write_role(member.role).into(),
-        joined_at: member.joined_at.0,
-        muted_until: member.muted_until.0,
-        card: member.card.clone(),
-        custom: member.custom.clone(),
-        inviter: name(member.inviter.as_ref()),
-    }
-}
-
-pub(crate) fn write_join(user: Option<&UserId>, request: &JoinRequest) -> pb::JoinInfo {
-    pb::JoinInfo {
-        user: name(user),
-        message: request.message.clone(),
-        at: request.at.0,
-        expires_at: request.expires_at.0,
-    }
-}
-
-pub(crate) fn write_ban(user: &UserId, ban: &Ban) -> pb::Ban {
-    pb::Ban {
-        user: user.to_string(),
-        by: name(ban.by.as_ref()),
-        at: ban.at.0,
-        until: ban.until.map(|until| until.0),
-    }
 }

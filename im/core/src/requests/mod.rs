@@ -1,10 +1,11 @@
-//! Translation of client requests into commands and queries, and of results into the wire schema.
+//! Translation of client requests into commands and queries, and of replies into the wire schema.
 //!
 //! Pure and shared by the WebSocket and the REST API. Random values and hashes are arguments.
 
 mod accounts;
 mod binary;
 mod content;
+mod error;
 mod group;
 mod guard;
 mod names;
@@ -15,11 +16,12 @@ mod text;
 mod threads;
 pub mod time;
 
-pub use accounts::{profile, read_platform, read_rules, write_account};
+pub use accounts::{profile, read_platform, read_rules};
 pub use binary::read as read_binary;
 use cluster_http::Error;
 pub use content::{read as read_content, read_options, read_options_change, write_options_change};
-pub use group::{read_first_rules as read_group_rules, read_kind, read_role, write_plain};
+pub use error::RequestError;
+pub use group::{read_first_rules as read_group_rules, read_kind, read_role};
 pub use guard::FrameGuard;
 pub use names::{conversation, device, group_id, unchecked_id, user};
 pub use parse::read;
@@ -38,7 +40,7 @@ pub struct ChatRequest {
     pub action: Option<ChatAction>,
     /// The query; its result is returned instead of the command's reply.
     pub ask: Option<QueryKind>,
-    /// What the answer is about, where the node's answer does not say: a conversation or a name.
+    /// What the command's reply is about, which the reply does not say: a conversation or a name.
     pub subject: String,
 }
 
@@ -82,11 +84,6 @@ pub(crate) fn known_if_given<E: TryFrom<i32>>(
     number: Option<i32>,
 ) -> Result<Option<E>, Error> {
     number.map(|number| known(field, number)).transpose()
-}
-
-/// A response leaves out what is zero, as it did before its fields could be absent.
-pub(crate) fn unless_zero<T: Default + PartialEq>(value: T) -> Option<T> {
-    (value != T::default()).then_some(value)
 }
 
 /// What reading a request gives.

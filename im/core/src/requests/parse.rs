@@ -110,7 +110,7 @@ fn message(body: Body, actor: &RequestActor<'_>) -> ParseResult {
             }
             ChatRequest::change(action).with_subject(subject)
         }
-        Body::Pull(pull) => ChatRequest::query(read_pull(&pull)?).with_subject(pull.conversation),
+        Body::Pull(pull) => ChatRequest::query(read_pull(&pull)?),
         Body::Edit(edit) => {
             let content = Box::new(content::read_edited(edit.content, edit.clear_attachments)?);
             let options = content::read_options_change(edit.options.unwrap_or_default())?;
@@ -252,10 +252,9 @@ fn conversation(body: Body, actor: &RequestActor<'_>) -> ParseResult {
         Body::MentionsGet(get) => {
             ChatRequest::query(QueryKind::Mentions(user, text::conversation(&get.conversation)?))
         }
-        Body::ConversationList(list) => ChatRequest::query(QueryKind::Conversations(
-            user,
-            text::page_cursor(&list.after, list.limit)?,
-        )),
+        Body::ConversationList(list) => {
+            ChatRequest::query(QueryKind::Conversations(user, text::page(&list.after, list.limit)?))
+        }
         Body::ConversationGet(get) => ChatRequest::query(QueryKind::Conversation(
             user,
             text::conversation(&get.conversation)?,

@@ -1,9 +1,9 @@
-//! Requests about scheduled messages, and these in wire form.
+//! Requests about scheduled messages.
 
 use cluster_http::Error;
-use state_chat::model::{ChatAction, QueryKind, command::ScheduledMessage};
+use state_chat::model::{ChatAction, QueryKind};
 
-use super::{ChatRequest, ParseResult, RequestActor, content, parse, text, time};
+use super::{ChatRequest, ParseResult, RequestActor, parse, text, time};
 use crate::wire::pb::{self, client_frame::Body};
 
 pub(super) fn read(body: Body, actor: &RequestActor<'_>) -> ParseResult {
@@ -23,21 +23,4 @@ pub(super) fn read(body: Body, actor: &RequestActor<'_>) -> ParseResult {
         }
         _ => return Err(Error::Unsupported("this request")),
     })
-}
-
-pub(super) fn write(scheduled: &ScheduledMessage) -> pb::ScheduledMessage {
-    let send = &scheduled.send;
-    let failure = scheduled.failure.as_ref().map(|reject| pb::ScheduleFailure {
-        code: reject.code().number().into(),
-        name: reject.code().name().to_owned(),
-        message: reject.to_string(),
-    });
-    pb::ScheduledMessage {
-        conversation: send.conversation.to_string(),
-        cmid: send.key.0.to_vec().into(),
-        at: scheduled.at.0,
-        content: Some(content::write(&send.content)),
-        options: content::write_options(&send.options),
-        failure,
-    }
 }

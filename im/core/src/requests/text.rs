@@ -4,13 +4,10 @@ use std::{collections::BTreeMap, str::FromStr};
 
 use cluster_http::{Error, json::quoted};
 use icu_normalizer::ComposingNormalizerBorrowed;
-use proto::{
-    im::id::{ClientKey, ConversationId, GroupId, IdError, Sequence, SessionId, UserId},
-    time::LogTime,
-};
+use proto::im::id::{ClientKey, ConversationId, GroupId, IdError, Sequence, SessionId, UserId};
 use state_chat::model::{
     limit::PAGE_MAX,
-    query::{HeadCursor, ListCursor, MemberCursor, PageOf, Search, SearchCursor},
+    query::{HeadCursor, MemberCursor, PageOf, Search, SearchCursor},
 };
 
 use crate::wire::pb;
@@ -112,28 +109,19 @@ pub(crate) const fn limit(requested: u32) -> usize {
     }
 }
 
+/// The cursor that an earlier response gave; `None` at the beginning.
+fn cursor<K: FromStr>(text: &str, malformed: &'static str) -> Result<Option<K>, Error> {
+    (!text.is_empty()).then(|| text.parse().map_err(|_| Error::Malformed(malformed))).transpose()
+}
+
 pub(crate) fn page<K: FromStr>(after: &str, requested: u32) -> Result<PageOf<K>, Error> {
-    let after = if after.is_empty() {
-        None
-    } else {
-        Some(after.parse().map_err(|_| Error::Malformed("after is not from an earlier page"))?)
-    };
+    let after = cursor(after, "after is not from an earlier page")?;
     Ok(PageOf { after, limit: limit(requested) })
 }
 
-/// How far a search of members came: `word:user`.
 pub(crate) fn member_page(after: &str, requested: u32) -> Result<PageOf<MemberCursor>, Error> {
-    let read = || {
-        let (word, user) = after.rsplit_once(':')?;
-        Some(MemberCursor { word: word.to_owned(), user: user.parse().ok()? })
-    };
-    let malformed = Error::Malformed("after is not from an earlier page of this query");
-    let after = if after.is_empty() { None } else { Some(read().ok_or(malformed)?) };
+    let after = cursor(after, "after is not from an earlier page of this query")?;
     Ok(PageOf { after, limit: limit(requested) })
-}
-
-pub(crate) fn member_cursor_text(cursor: &MemberCursor) -> String {
-    format!("{}:{}", cursor.word, cursor.user)
 }
 
 /// Empty values remove.
@@ -141,65 +129,18 @@ pub(crate) fn fields(set: BTreeMap<String, String>) -> BTreeMap<String, Option<S
     set.into_iter().map(|(key, value)| (key, (!value.is_empty()).then_some(value))).collect()
 }
 
-/// `pinned.at-latest.conversation`.
-pub(crate) fn page_cursor_text(place: &ListCursor) -> String {
-    let ListCursor { pinned, at, conversation, latest } = place;
-    format!("{}.{}-{}.{conversation}", u8::from(*pinned), at.0, latest.0)
-}
-
-pub(crate) fn page_cursor(after: &str, requested: u32) -> Result<PageOf<ListCursor>, Error> {
-    let read = || {
-        let mut parts = after.splitn(3, '.');
-        let pinned = match parts.next()? {
-            "0" => false,
-            "1" => true,
-            _ => return None,
-        };
-        let (at, latest) = parts.next()?.split_once('-')?;
-        let (at, latest) = (LogTime(at.parse().ok()?), LogTime(latest.parse().ok()?));
-        Some(ListCursor { pinned, at, conversation: parts.next()?.parse().ok()?, latest })
-    };
-    let malformed = Error::Malformed("after is not from an earlier page");
-    let after = if after.is_empty() { None } else { Some(read().ok_or(malformed)?) };
-    Ok(PageOf { after, limit: limit(requested) })
-}
-
-/// `[epoch-]at.[conversation]`.
-pub(crate) fn heads_text(heads: &HeadCursor) -> String {
-    let epoch = if heads.epoch == 0 { String::new() } else { format!("{}-", heads.epoch) };
-    let after = heads.after.as_ref().map(ToString::to_string).unwrap_or_default();
-    format!("{epoch}{}.{after}", heads.at.0)
-}
-
 pub(crate) fn heads(text: &str) -> Result<HeadCursor, Error> {
-    if text.is_empty() {
-        return Ok(HeadCursor::default());
-    }
-    let read = || {
-        let (position, after) = text.split_once('.')?;
-        let (epoch, at) = position.split_once('-').unwrap_or(("0", position));
-        let after = if after.is_empty() { None } else { Some(after.parse().ok()?) };
-        Some(HeadCursor { epoch: epoch.parse().ok()?, at: LogTime(at.parse().ok()?), after })
-    };
-    read().ok_or(Error::Malformed("heads is not from an earlier answer"))
+    cursor(text, "heads is not from an earlier answer").map(Option::unwrap_or_default)
 }
 
-/// What to search for, and how far an earlier answer came: `[at.]conversation.before`.
+/// What to search for, and how far an earlier answer came.
 pub(crate) fn search(user: UserId, requested: pb::Search) -> Result<Search, Error> {
-    let read = || {
-        let (place, before) = requested.after.rsplit_once('.')?;
-        let before = Sequence(before.parse().ok()?);
-        // No conversation id begins with a digit.
-        let timed = place.split_once('.').and_then(|(at, rest)| Some((at.parse().ok()?, rest)));
-        let (at, conversation) = timed.map_or((None, place), |(at, rest)| (Some(at), rest));
-        // Only a search within one conversation has cursors without a time.
-        if at.is_none() && requested.conversation.is_empty() {
-            return None;
-        }
-        Some(SearchCursor { at: at.map(LogTime), conversation: conversation.parse().ok()?, before })
-    };
-    let malformed = Error::Malformed("after is not from an earlier answer");
-    let after = if requested.after.is_empty() { None } else { Some(read().ok_or(malformed)?) };
+    let malformed = "after is not from an earlier answer";
+    let after: Option<SearchCursor> = cursor(&requested.after, malformed)?;
+    // Only a search within one conversation has cursors without a time.
+    if after.as_ref().is_some_and(|after| after.at.is_none()) && requested.conversation.is_empty() {
+        return Err(Error::Malformed(malformed));
+    }
     let named = |text: &str| (!text.is_empty()).then(|| text.to_owned());
     if !requested.community.is_empty() && !requested.conversation.is_empty() {
         return Err(Error::field("community", "give either this or a conversation"));
@@ -215,22 +156,6 @@ pub(crate) fn search(user: UserId, requested: pb::Search) -> Result<Search, Erro
     })
 }
 
-pub(crate) fn search_text(place: &SearchCursor) -> String {
-    let at = place.at.map(|at| format!("{}.", at.0)).unwrap_or_default();
-    format!("{at}{}.{}", place.conversation, place.before.0)
-}
-
 pub(crate) fn sequences<C: FromIterator<Sequence>>(seqs: &[u64]) -> C {
     seqs.iter().copied().map(Sequence).collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{page_cursor, page_cursor_text};
-
-    #[test]
-    fn a_page_cursor_is_written_as_it_was_read() {
-        let cursor = page_cursor("1.5-9.g:team", 0).unwrap().after.unwrap();
-        assert_eq!(page_cursor_text(&cursor), "1.5-9.g:team");
-    }
 }

@@ -6,7 +6,10 @@ use cluster_http::Error;
 use state_chat::model::ChatReply;
 
 use super::ResumeBuffer;
-use crate::{node_api::RequestError, requests::output, wire::pb::server_frame::Body};
+use crate::{
+    requests::{RequestError, output},
+    wire::pb::server_frame::Body,
+};
 
 /// Reply handle of a session's command: the reply goes into the resume buffer. Dropping it reports
 /// an unknown outcome.
@@ -33,7 +36,7 @@ impl InFlight {
     }
 
     /// Puts the answer in, and wakes the session if nothing else has woken it.
-    pub(crate) fn answer(mut self, reply: Result<ChatReply, RequestError>) {
+    pub fn answer(mut self, reply: Result<ChatReply, RequestError>) {
         self.send_reply(reply);
     }
 

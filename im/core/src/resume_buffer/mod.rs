@@ -17,7 +17,7 @@ use proto::{
 };
 use tokio::{sync::Notify, time::Instant};
 
-pub use self::probes::Probes;
+pub use self::{in_flight::InFlight, probes::Probes};
 use super::{
     send_queue::{DequeuedItem, QueueItem, SendQueue, Summary},
     wire::{
@@ -26,7 +26,7 @@ use super::{
     },
 };
 
-pub(crate) mod in_flight;
+mod in_flight;
 mod probes;
 #[cfg(test)]
 mod tests;

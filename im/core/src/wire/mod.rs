@@ -11,6 +11,7 @@ use prost::{
     Message as _,
     encoding::{self, WireType},
 };
+use proto::id::NodeId;
 use proto_chat::nesting::{self, CLIENT_BATCH_TAG, FRAMES_TAG, SERVER_BATCH_TAG};
 
 pub(crate) mod contents;
@@ -25,6 +26,14 @@ pub use proto_chat as pb;
 
 /// Number of the field `push` in `ServerFrame`.
 const PUSH_TAG: u32 = 2;
+
+/// Soft state between the nodes of a cluster: opaque to other components.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PeerMessage {
+    /// To which node; `None`: to all others.
+    pub to: Option<NodeId>,
+    pub frame: Bytes,
+}
 
 /// A frame could not be read.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]

@@ -1,6 +1,6 @@
 //! Messages as a back end sees them: the JSON of the REST API, with links to their files.
 
-use im_core::{links::Links, requests::output, wire::pb};
+use im_core::{links::Links, wire::pb};
 use im_server::Chat;
 use proto::{
     im::{ClientKey, Sequence},
@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use state_chat::{
     files,
     model::{Body, Content, Message, MessageOptions},
+    to_wire,
 };
 
 /// Converts messages. Cheap to clone.
@@ -34,7 +35,7 @@ impl Wire {
     }
 
     fn message(&self, message: &Message) -> pb::Message {
-        let mut message = output::message(message);
+        let mut message = to_wire::message(message);
         self.links.add_to_message(&mut message);
         message
     }

@@ -3,12 +3,12 @@
 //!
 //! A [`Carrier`] is a checked [`CarrierConfig`]. It counts the parts of a text and reads the HTTP
 //! requests in which a carrier reports, on any node and without I/O. One node of the cluster calls
-//! [`Carrier::connect`] and submits texts through the [`Link`]. This crate stores nothing, chooses
+//! [`Carrier::connect`] and submits texts through the [`Link`]. This module stores nothing, chooses
 //! no carrier and does not match receipts to messages.
 //!
 //! ```no_run
-//! # use crate::carriers::{Carrier, CarrierConfig, Submission};
-//! # async fn run(config: CarrierConfig) -> Result<(), crate::carriers::ConfigError> {
+//! # use im_notify::carriers::{Carrier, CarrierConfig, Submission};
+//! # async fn run(config: CarrierConfig) -> Result<(), im_notify::carriers::ConfigError> {
 //! let (link, mut reports) = Carrier::new(&config)?.connect();
 //! let outcome = link.submit(Submission::new("m1", "+4915112345678", "Hello")).await;
 //! while let Some((report, ack)) = reports.recv().await {

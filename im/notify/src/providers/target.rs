@@ -50,7 +50,7 @@ pub enum Vendor {
     Meizu,
 }
 
-/// The clients of this crate. One may be down while the others work.
+/// The clients of the push services. One may be down while the others work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Provider {
     /// RFC 8030, to any host.

@@ -13,12 +13,10 @@ use proto::{
 use state_chat::{
     ChatRows,
     model::{
-        Answer, Body, Content, Query, QueryKind,
+        Body, Content, Query, QueryKind, Response,
         message::{Attachment, RemovalReason},
-        query::ConversationView,
     },
-    push,
-    push::{Kind, TargetId},
+    push::{self, Kind, TargetId},
 };
 
 use crate::{
@@ -253,24 +251,30 @@ impl Composer<'_> {
     /// The number of unread messages, if `seq` is among them.
     fn unread_in(&self, conversation: &ConversationId, seq: Sequence) -> Option<u32> {
         let kind = QueryKind::Conversation(self.id.user.clone(), conversation.clone());
-        let Some(Answer::Conversation(view)) = self.query(kind) else { return None };
-        let read = self.read_cursor(&view, seq)?;
+        let Some(Response::Conversation(view)) = self.query(kind) else { return None };
+        let read = self.read_cursor(conversation, seq, Sequence(view.read))?;
         (read < seq).then(|| u32::try_from(view.unread.max(1)).unwrap_or(u32::MAX))
     }
 
-    /// The cursor by which a message is read: that of its thread, or else the conversation's.
-    fn read_cursor(&self, view: &ConversationView, seq: Sequence) -> Option<Sequence> {
+    /// The cursor by which a message is read: that of its thread, or else `read`, the
+    /// conversation's.
+    fn read_cursor(
+        &self,
+        conversation: &ConversationId,
+        seq: Sequence,
+        read: Sequence,
+    ) -> Option<Sequence> {
         let chat = ChatRows(self.rows);
-        let message = chat.message(&view.conversation, seq);
+        let message = chat.message(conversation, seq);
         let Some(root) = message.and_then(|message| message.options.thread) else {
-            return Some(view.member.read);
+            return Some(read);
         };
-        let cursors = chat.thread_cursors(&self.id.user, &view.conversation);
+        let cursors = chat.thread_cursors(&self.id.user, conversation);
         cursors.into_iter().find(|(of, _)| *of == root).map(|(_, cursor)| cursor.read)
     }
 
-    fn query(&self, kind: QueryKind) -> Option<Answer> {
-        state_chat::query(self.rows, self.now, &Query { viewer: None, kind }).ok()
+    fn query(&self, kind: QueryKind) -> Option<Response> {
+        state_chat::query(self.rows, self.now, &Query { viewer: None, kind }).ok()?.into_response()
     }
 
     /// 22 characters, which fit Web Push's `Topic` and `apns-collapse-id`. They differ between

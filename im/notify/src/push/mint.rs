@@ -1,4 +1,4 @@
-//! The crate's only source of randomness.
+//! The only source of randomness in push.
 
 /// Bytes from which the cluster's keys are made.
 pub(crate) fn seed() -> [u8; 32] {

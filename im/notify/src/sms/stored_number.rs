@@ -46,7 +46,7 @@ mod tests {
     };
     use state_chat::{
         domain::Chat,
-        model::{Actor, ChatAction},
+        model::{Actor, ChatAction, ChatCommand},
         sms::{
             Sms, SmsCommand, phones,
             phones::{Authority, Binding},
@@ -77,7 +77,7 @@ mod tests {
             rules: im::account::ContactRules::default(),
         };
         let action = ChatAction::ImportAccounts { accounts: vec![account] };
-        apply::<Chat>(rows, &model::ChatCommand { actor: Actor::Backend { user: None }, action });
+        apply::<Chat>(rows, &ChatCommand { actor: Actor::Backend { user: None }, action });
 
         let phone = keys.new_phone(&PhoneNumber::from_stored(spelling).unwrap()).unwrap();
         let binding = Binding { user, phone, authority: Authority::Backend };

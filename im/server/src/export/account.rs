@@ -4,17 +4,14 @@ use std::sync::Arc;
 
 use proto::{
     error::NodeError,
-    im::{AccountState, ConversationId, Role, UserId},
+    im::{ConversationId, Role, UserId},
     store::View,
 };
 use serde_json::{Value, json};
-use state_chat::{
-    ChatRows,
-    model::{Answer, QueryKind, query::ProfileView},
-};
+use state_chat::{ChatRows, model::QueryKind, to_wire};
 
 use crate::export::{
-    json::{ask, leave_out_merged_items, response, time, with_fields},
+    json::{ask, leave_out_merged_items, response, time, wire, with_fields},
     pages::{PAGE_ROWS, Pages},
 };
 
@@ -45,9 +42,10 @@ pub(crate) async fn write(pages: &mut Pages, sections: &Arc<[Section]>) -> Resul
 }
 
 fn account(rows: &dyn View, user: &UserId) -> Value {
-    let told = |kind: fn(UserId) -> QueryKind| {
-        response(ask(rows, kind(user.clone())).as_ref(), user.as_str())
-    };
+    let told = |kind: fn(UserId) -> QueryKind| response(ask(rows, kind(user.clone())));
+    // With the fields that only the person sees.
+    let profile =
+        ChatRows(rows).profile(user).map(|own| wire(&to_wire::profile(user.as_str(), &own)));
 
     let mut scheduled = list(told(QueryKind::Scheduled), "messages");
     let contents = scheduled.iter_mut().filter_map(|message| message.get_mut("content"));
@@ -55,18 +53,11 @@ fn account(rows: &dyn View, user: &UserId) -> Value {
 
     json!({
         "account": told(QueryKind::Account),
-        "profile": profile(rows, user),
+        "profile": profile,
         "devices": list(told(QueryKind::Devices), "devices"),
         "friendGroups": list(told(QueryKind::FriendGroups), "groups"),
         "scheduledMessages": scheduled,
     })
-}
-
-/// With the fields that only the person sees.
-fn profile(rows: &dyn View, user: &UserId) -> Option<Value> {
-    let profile = ChatRows(rows).profile(user)?;
-    let view = ProfileView { user: user.clone(), state: AccountState::Active, profile };
-    list(response(Some(&Answer::Profiles(vec![view])), ""), "profiles").pop()
 }
 
 fn list(mut response: Value, field: &str) -> Vec<Value> {

@@ -1,12 +1,12 @@
 //! Values as the REST API writes them.
 
-use im_core::{
-    requests::output,
-    wire::pb::{self, Json},
-};
+use im_core::wire::pb::{self, Json};
 use proto::{store::View, time::LogTime};
 use serde_json::{Value, json};
-use state_chat::model::{Answer, Content, Query, QueryKind};
+use state_chat::{
+    model::{Content, Query, QueryKind, Response},
+    to_wire,
+};
 
 /// Milliseconds since 1970, as a string.
 pub(crate) fn time(at: LogTime) -> String {
@@ -20,13 +20,12 @@ pub(crate) fn wire(message: &impl Json) -> Value {
 }
 
 /// What a back end would be told, whatever has expired by now.
-pub(crate) fn ask(rows: &dyn View, kind: QueryKind) -> Option<Answer> {
-    state_chat::query(rows, LogTime(0), &Query { viewer: None, kind }).ok()
+pub(crate) fn ask(rows: &dyn View, kind: QueryKind) -> Option<Response> {
+    state_chat::query(rows, LogTime(0), &Query { viewer: None, kind }).ok()?.into_response()
 }
 
-/// The body of the response that has an answer.
-pub(crate) fn response(answer: Option<&Answer>, about: &str) -> Value {
-    let body = answer.and_then(|answer| output::answer(answer, about));
+/// The message that a response holds.
+pub(crate) fn response(body: Option<Response>) -> Value {
     let Value::Object(frame) = wire(&pb::ServerFrame { body, ..pb::ServerFrame::default() }) else {
         return Value::Null;
     };
@@ -35,7 +34,7 @@ pub(crate) fn response(answer: Option<&Answer>, about: &str) -> Value {
 
 /// A content that the person has sent.
 pub(crate) fn own_content(content: &Content) -> Value {
-    let mut content = wire(&output::content(content));
+    let mut content = wire(&to_wire::content(content));
     leave_out_merged_items(&mut content);
     content
 }

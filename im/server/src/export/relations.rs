@@ -1,23 +1,29 @@
 //! `relations.jsonl`: friends, requests, blocks and follows.
 
+use im_core::wire::pb;
 use proto::{error::NodeError, im::UserId, store::View};
-use serde_json::{Value, json};
-use state_chat::model::{Answer, QueryKind, query, query::PageOf};
+use serde_json::json;
+use state_chat::{
+    ChatRows,
+    model::{QueryKind, Response, query::PageOf},
+};
 
 use crate::export::{
-    json::{ask, time, with_fields},
+    json::{ask, with_fields},
     pages::{PAGE_ROWS, Page, Pages},
 };
 
 type Listing = fn(UserId, PageOf<UserId>) -> QueryKind;
 
 const RECEIVED_REQUEST: &str = "receivedRequest";
+const BLOCK: &str = "block";
+const FOLLOWING: &str = "following";
 const KINDS: [(&str, Listing); 6] = [
     ("friend", QueryKind::Friends),
     ("sentRequest", QueryKind::RequestsOut),
     (RECEIVED_REQUEST, QueryKind::RequestsIn),
-    ("block", QueryKind::Blocks),
-    ("following", QueryKind::Following),
+    (BLOCK, QueryKind::Blocks),
+    (FOLLOWING, QueryKind::Following),
     ("follower", QueryKind::Followers),
 ];
 
@@ -35,40 +41,40 @@ fn page(
     (kind, listing): (&str, Listing),
     after: Option<UserId>,
 ) -> Page<UserId> {
-    match ask(rows, listing(user.clone(), PageOf { after, limit: PAGE_ROWS })) {
-        Some(Answer::Friends(page)) => lines(kind, &page, |friend| {
-            json!({
-                "since": time(friend.since),
-                "remark": friend.remark,
-                "groups": friend.groups,
-            })
-        }),
-        // Its words are those of the other.
-        Some(Answer::Requests(page)) if kind == RECEIVED_REQUEST => {
-            lines(kind, &page, |request| json!({ "since": time(request.at) }))
-        }
-        Some(Answer::Requests(page)) => lines(kind, &page, |request| {
-            json!({
-                "since": time(request.at),
-                "message": request.message,
-                "remark": request.remark,
-                "source": request.source,
-            })
-        }),
-        Some(Answer::Blocks(page)) => lines(kind, &page, |it| json!({ "since": time(it.since) })),
-        Some(Answer::Follows(page)) => lines(kind, &page, |it| json!({ "since": time(it.since) })),
-        _ => Page { lines: Vec::new(), next: None },
-    }
-}
-
-fn lines<Row>(
-    kind: &str,
-    page: &query::Page<UserId, Row>,
-    fields: impl Fn(&Row) -> Value,
-) -> Page<UserId> {
-    let line = |(peer, row): &(UserId, Row)| {
-        with_fields(json!({ "kind": kind, "user": peer.as_str() }), fields(row))
+    let line =
+        |peer: &str, since: u64| json!({ "kind": kind, "user": peer, "since": since.to_string() });
+    let of_friend = |friend: &pb::Friend| {
+        let fields = json!({ "remark": friend.remark, "groups": friend.groups });
+        with_fields(line(&friend.user, friend.since), fields)
     };
-    let next = page.rows.last().filter(|_| page.more).map(|(peer, _)| peer.clone());
-    Page { lines: page.rows.iter().map(line).collect(), next }
+    let of_request = |request: &pb::FriendRequestInfo| {
+        let pb::FriendRequestInfo { user: peer, at, message, remark, source, .. } = request;
+        // Its words are those of the other.
+        if kind == RECEIVED_REQUEST {
+            return line(peer, *at);
+        }
+        with_fields(
+            line(peer, *at),
+            json!({ "message": message, "remark": remark, "source": source }),
+        )
+    };
+    // Clients are not told since when.
+    let of_peer = |peer: &String| {
+        let since = match kind {
+            BLOCK => ChatRows::blocked_since,
+            FOLLOWING => ChatRows::following_since,
+            _ => ChatRows::follower_since,
+        };
+        Some(line(peer, since(ChatRows(rows), user, &peer.parse().ok()?)?.0))
+    };
+
+    let (lines, next) = match ask(rows, listing(user.clone(), PageOf { after, limit: PAGE_ROWS })) {
+        Some(Response::Friends(page)) => (page.friends.iter().map(of_friend).collect(), page.next),
+        Some(Response::FriendRequests(page)) => {
+            (page.requests.iter().map(of_request).collect(), page.next)
+        }
+        Some(Response::Users(page)) => (page.users.iter().filter_map(of_peer).collect(), page.next),
+        _ => (Vec::new(), String::new()),
+    };
+    Page { lines, next: next.parse().ok() }
 }

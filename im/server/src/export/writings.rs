@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 
-use im_core::requests::output;
 use proto::{
     error::NodeError,
     im::{ConversationId, Sequence, UserId},
@@ -13,11 +12,12 @@ use proto::{
 use serde_json::{Value, json};
 use state_chat::{
     ChatRows, Trace, TraceKind, TracePage, TraceScope, TraceSearch, find_traces,
-    model::{Answer, Body, Message, QueryKind},
+    model::{Body, Message},
+    to_wire,
 };
 
 use crate::export::{
-    json::{ask, leave_out_merged_items, own_content, time, wire, with_fields},
+    json::{leave_out_merged_items, own_content, time, wire, with_fields},
     pages::Pages,
 };
 
@@ -116,13 +116,13 @@ fn join_request(rows: &dyn View, user: &UserId, id: &ConversationId) -> Option<V
 fn message(rows: &dyn View, id: &ConversationId, seq: Sequence) -> Option<Value> {
     let stored = ChatRows(rows).message(id, seq)?;
     let Body::Content(_) = stored.body else { return None };
-    let edits = match (stored.edits > 0).then(|| ask(rows, QueryKind::Edits(id.clone(), seq))) {
-        Some(Some(Answer::Edits(edits))) => edits,
-        _ => Vec::new(),
-    };
+    let edits = (stored.edits > 0)
+        .then(|| ChatRows(rows).edits(id, seq).ok())
+        .flatten()
+        .unwrap_or_default();
 
     // A reaction can be any short text, and is somebody else's.
-    let mut line = wire(&output::message(&Message { reactions: BTreeMap::new(), ..stored }));
+    let mut line = wire(&to_wire::message(&Message { reactions: BTreeMap::new(), ..stored }));
     line.get_mut("content").into_iter().for_each(leave_out_merged_items);
 
     let earlier: Vec<Value> = edits

@@ -10,9 +10,7 @@ use cluster_log::{
     CommandSender, LogClient, Screening, SubmitError, Submitter, Subscription, Update,
 };
 use cluster_mesh::Mesh;
-use im_core::node_api::{
-    CommandReply, CompletedCommand, NodeEvent, NodeEvents, Request, RequestError, Requests,
-};
+use im_core::requests::RequestError;
 use im_search::Index;
 use proto::{
     error::ErrorCode,
@@ -29,6 +27,7 @@ use tokio::sync::mpsc;
 
 use self::search::Searches;
 pub use self::{removals::run_removals, room_closure::end_live_chats_with_rooms};
+use crate::queue::{CommandReply, CompletedCommand, NodeEvent, NodeEvents, Request, Requests};
 
 /// Requests that may wait for the log.
 const REQUESTS_MAX: usize = 16_384;
@@ -109,6 +108,7 @@ fn answer(rows: &dyn View, now: LogTime, query: &Query, reach: &Reach) -> Result
         return state_chat::query(rows, now, query);
     };
     state_chat::find_communities(rows, query.viewer.as_ref(), search, &|id| reach.includes(id))
+        .map(Answer::Response)
 }
 
 /// Whose command it is, and so when it is screened before it enters the log.

@@ -3,7 +3,7 @@
 use std::{cell::Cell, sync::Arc, time::Duration};
 
 use cluster_log::LogClient;
-use im_core::node_api::RequestError;
+use im_core::requests::RequestError;
 use im_search::Index;
 use platform_runtime::spawn;
 use proto::{
@@ -11,7 +11,10 @@ use proto::{
     im::UserId,
     store::{Direction, ScanControl, View},
 };
-use state_chat::model::{Answer, query::Search};
+use state_chat::{
+    model::{Answer, Response, query::Search},
+    to_wire,
+};
 use tokio::sync::Semaphore;
 
 /// Searches that run or wait; more are refused.
@@ -58,7 +61,7 @@ impl Searches {
 
         match rows.error.take() {
             Some(error) => Err(error.into()),
-            None => Ok(Box::new(Answer::Found(Box::new(found?)))),
+            None => Ok(Box::new(Answer::Response(Response::Found(to_wire::found(&found?))))),
         }
     }
 }

@@ -3,9 +3,11 @@
 use std::time::Duration;
 
 use cluster_mesh::{Channel, Mesh, Peers};
-use im_core::node_api::{NodeEvent, PeerMessage};
+use im_core::wire::PeerMessage;
 use proto::id::NodeId;
 use tokio::sync::mpsc;
+
+use crate::queue::NodeEvent;
 
 /// Interval for checking whether the voter set changed.
 const QUORUM_EVERY: Duration = Duration::from_secs(1);
@@ -97,10 +99,10 @@ fn link_events(known: &mut Peers, seen: Peers) -> Vec<NodeEvent> {
 mod tests {
     use std::collections::BTreeMap;
 
-    use im_core::node_api::NodeEvent::{NodeDown, NodeUp};
     use proto::id::NodeId;
 
     use super::{has_quorum, link_events};
+    use crate::queue::NodeEvent::{NodeDown, NodeUp};
 
     #[test]
     fn a_quorum_is_a_majority_of_those_who_vote() {

@@ -10,10 +10,7 @@ use cluster_http::{
     rate_limit::network_of,
     rest::{Decision, idempotency_key, query_of},
 };
-use im_core::{
-    requests::{self, output},
-    wire::pb,
-};
+use im_core::{requests, wire::pb};
 use platform_http::{password::PasswordHash, protojson::ProtoJson};
 use proto::{
     error::ErrorCode,
@@ -22,11 +19,14 @@ use proto::{
         id::UserId,
     },
 };
-use state_chat::model::{
-    Answer, ChatCommand, ChatReply, Query,
-    command::{AccountAction, ChatAction, Keep},
-    event::ImportResult,
-    query::{PageOf, QueryKind},
+use state_chat::{
+    model::{
+        Answer, ChatCommand, ChatReply, Query, Response,
+        command::{AccountAction, ChatAction, Keep},
+        event::ImportResult,
+        query::{PageOf, QueryKind},
+    },
+    to_wire,
 };
 use tokio::time::Instant;
 
@@ -190,10 +190,10 @@ async fn by_backend(chat: &Chat, user: &UserId, action: AccountAction) -> Result
 }
 
 async fn account_response(chat: &Chat, user: UserId) -> Result<ProtoJson<pb::Account>, Error> {
-    let query = Query { viewer: None, kind: QueryKind::Account(user.clone()) };
+    let query = Query { viewer: None, kind: QueryKind::Account(user) };
     let answer = chat.query(query).await?;
-    let Answer::Account(account) = *answer else { return Err(Error::Internal) };
-    Ok(ProtoJson(requests::write_account(user.as_str(), &account)))
+    let Answer::Response(Response::Account(account)) = *answer else { return Err(Error::Internal) };
+    Ok(ProtoJson(account))
 }
 
 /// The part of a list that a query asks for.
@@ -223,9 +223,8 @@ async fn list(
     let page = page_of(request.parts.uri.query(), |text| requests::unchecked_id("after", text))?;
     let unwrap = |answer| if let Answer::Accounts(page) = answer { Some(page) } else { None };
     let page = own_page(&chat, &request.caller, page, QueryKind::Accounts, unwrap).await?;
-    let (accounts, next) =
-        output::rows(&page, |user, account| requests::write_account(user.as_str(), account));
-    Ok(ProtoJson(pb::Accounts { accounts, next }))
+    let accounts = page.rows.iter().map(|(user, account)| to_wire::account(user.as_str(), account));
+    Ok(ProtoJson(pb::Accounts { accounts: accounts.collect(), next: page.next() }))
 }
 
 async fn import(

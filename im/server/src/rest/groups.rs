@@ -5,15 +5,13 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
-use im_core::{
-    requests::{self, output},
-    wire::pb,
-};
+use im_core::{requests, wire::pb};
 use platform_http::protojson::ProtoJson;
 use proto::im::{ConversationId, id::GroupId};
 use state_chat::{
     ChatRows,
     model::{Answer, query::QueryKind},
+    to_wire,
 };
 
 use super::{ChatCaller, accounts::page_of, own_page::own_page};
@@ -40,15 +38,17 @@ async fn list(
     })?;
     let unwrap = |answer| if let Answer::Groups(page) = answer { Some(page) } else { None };
     let page = own_page(&chat, &request.caller, page, QueryKind::Groups, unwrap).await?;
+    let next = page.next();
     let listed = chat.shared.log.read(move |rows| {
         let rows = ChatRows(rows);
-        output::rows(&page, |id, group| {
+        let groups = page.rows.iter().map(|(id, group)| {
             let community = rows.community(&ConversationId::Group(id.clone()));
             let community = community.map(|(id, _)| id.to_string()).unwrap_or_default();
-            pb::Group { community, ..requests::write_plain(id, group, rows.extra_rules(id)) }
-        })
+            pb::Group { community, ..to_wire::group(id, group, rows.extra_rules(id)) }
+        });
+        groups.collect::<Vec<_>>()
     });
-    let (mut groups, next) = listed.await?;
+    let mut groups = listed.await?;
     let links = request.caller.links(&chat);
     for group in &mut groups {
         links.add_to_avatar(&mut group.avatar);

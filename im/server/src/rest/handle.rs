@@ -211,11 +211,11 @@ async fn ask(
                 chat.change_reviewed(ChatCommand { actor: caller.actor(), action }, review).await?;
             Some(output::reply(reply, &subject))
         }
-        (None, Some(kind)) => output::answer(&*chat.query(Query { viewer, kind }).await?, &subject),
+        (None, Some(kind)) => chat.query(Query { viewer, kind }).await?.into_response(),
         (Some(action), Some(kind)) => {
             let reply =
                 chat.change_reviewed(ChatCommand { actor: caller.actor(), action }, review).await?;
-            output::completed(&*chat.query(Query { viewer, kind }).await?, &reply, &subject)
+            output::completed(*chat.query(Query { viewer, kind }).await?, &reply)
         }
     };
     json(caller.links(chat).add_to(response.ok_or(Error::Internal)?))

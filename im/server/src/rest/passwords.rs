@@ -8,10 +8,11 @@ use platform_http::password::PasswordHash;
 use proto::{
     error::{ErrorCode, NodeError},
     im::{account::Credential, id::UserId},
+    time::LogTime,
 };
 use state_chat::{
     model::{
-        Answer, ChatCommand, Query,
+        Answer, ChatCommand, Query, Response,
         command::{AccountAction, ChatAction},
         query::QueryKind,
     },
@@ -59,9 +60,13 @@ pub(super) async fn authorize_change(
 
 async fn has_recent_login(chat: &Chat, caller: &User) -> Result<bool, Error> {
     let query = Query { viewer: None, kind: QueryKind::Devices(caller.user.clone()) };
-    let Answer::Devices(devices) = *chat.query(query).await? else { return Err(Error::Internal) };
-    let login = devices.iter().find(|device| Some(device.session) == caller.login);
-    Ok(login.is_some_and(|login| chat.shared.log.log_time() < login.since + FIRST_PASSWORD_WITHIN))
+    let Answer::Response(Response::Devices(listed)) = *chat.query(query).await? else {
+        return Err(Error::Internal);
+    };
+    let session = caller.login.map(|session| session.to_string());
+    let login = listed.devices.iter().find(|device| Some(&device.session) == session.as_ref());
+    let now = chat.shared.log.log_time();
+    Ok(login.is_some_and(|login| now < LogTime(login.since) + FIRST_PASSWORD_WITHIN))
 }
 
 /// Replaces an imported hash by our own, once `password` has matched it.

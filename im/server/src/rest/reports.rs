@@ -6,11 +6,7 @@ use cluster_http::{
     endpoint::{ApiRequest, Endpoint, Endpoints, PathParameters},
     rest::Decision,
 };
-use im_core::{
-    links::Links,
-    requests::{self, output},
-    wire::pb,
-};
+use im_core::{links::Links, requests, wire::pb};
 use platform_http::protojson::ProtoJson;
 use prost::Message as _;
 use proto::{
@@ -29,6 +25,7 @@ use state_chat::{
     reports::{
         self, Complaint, Reason, Report, ReportCommand, Reports, Scope, Subject, UserComplaint,
     },
+    to_wire,
 };
 
 use super::{
@@ -318,14 +315,14 @@ fn subject_to_wire(
     let message = match subject {
         Subject::Message(message) => message,
         Subject::Profile(profile) => {
-            let mut profile = output::profile_of(accused, &profile);
+            let mut profile = to_wire::profile(accused.as_str(), &profile);
             links.add_to_avatar(&mut profile.avatar);
             return pb::MessageReport { profile: Some(profile), ..Default::default() };
         }
     };
 
     let linked = |content: &Content| {
-        let mut content = output::content(content);
+        let mut content = to_wire::content(content);
         links.add_to_content(&mut content);
         Some(content)
     };

@@ -7,13 +7,13 @@ use cluster_http::{
     Error,
     endpoint::{ApiRequest, Endpoint, Endpoints},
 };
-use im_core::{
-    requests::{self, output::millis},
-    wire::pb,
-};
+use im_core::{requests, wire::pb};
 use platform_http::protojson::ProtoJson;
 use proto::im::{Settings, account::DevicePolicy};
-use state_chat::model::{Answer, ChatCommand, Query, command::ChatAction, query::QueryKind};
+use state_chat::{
+    model::{Answer, ChatCommand, Query, command::ChatAction, query::QueryKind},
+    to_wire::millis,
+};
 
 use super::ChatCaller;
 use crate::Chat;

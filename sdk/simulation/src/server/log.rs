@@ -23,6 +23,7 @@ use state_chat::{
         Actor, Answer, ChatAction, ChatCommand, ChatEvent, Entity, Query, QueryKind,
         command::AccountAction,
     },
+    to_wire,
 };
 
 use crate::Violation;
@@ -84,7 +85,7 @@ impl Log {
     pub(crate) fn messages(&self) -> impl Iterator<Item = (String, pb::Message)> {
         self.entries.iter().flat_map(|entry| &entry.events).filter_map(|event| match event {
             ChatEvent::Message { conversation, message } => {
-                Some((conversation.to_string(), output::message(message)))
+                Some((conversation.to_string(), to_wire::message(message)))
             }
             _ => None,
         })
@@ -204,7 +205,7 @@ pub(super) fn query(
 ) -> Result<Response, Error> {
     let query = Query { viewer: Some(user.clone()), kind: request.ask.ok_or(Error::Internal)? };
     let answer = state_chat::query(rows, LogTime(now.unix_ms), &query)?;
-    output::answer(&answer, &request.subject).ok_or(Error::Internal)
+    answer.into_response().ok_or(Error::Internal)
 }
 
 pub(super) fn refusal(error: &Error) -> Response {

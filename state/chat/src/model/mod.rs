@@ -7,6 +7,7 @@
 
 pub mod command;
 pub mod conversation;
+mod cursor_text;
 pub mod event;
 pub mod group;
 pub mod limit;
@@ -22,5 +23,5 @@ pub use conversation::{Entity, Head, UserConversation};
 pub use event::{ChatEvent, ChatReply, CommandOutput};
 pub use group::{Group, GroupKind, Member};
 pub use message::{Body, Content, Message, MessageOptions};
-pub use query::{Answer, Query, QueryKind};
+pub use query::{Answer, Query, QueryKind, Response};
 pub use relation::{Block, Follow, Friend, FriendRequest};

@@ -128,7 +128,6 @@ impl QueryKind {
             | Self::Credential(user)
             | Self::Access { user, .. }
             | Self::Devices(user)
-            | Self::Counts(user)
             | Self::Friends(user, _)
             | Self::FriendGroups(user)
             | Self::RequestsIn(user, _)
@@ -171,9 +170,6 @@ impl QueryKind {
             | Self::Attributes(group)
             | Self::Counters(group)
             | Self::Channels(group) => visit(group.as_str()),
-            Self::Member(group, user) => {
-                [group.as_str(), user.as_str()].into_iter().for_each(visit);
-            }
             Self::LiveChat(room) => visit(room.as_str()),
             Self::Search(search) => {
                 users(search.sender.iter().chain([&search.user]), visit);

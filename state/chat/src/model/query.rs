@@ -1,34 +1,27 @@
-//! Chat queries and their results.
+//! Chat queries and their results. A client's query is answered with a message of the wire schema.
 
 use alloc::{
     boxed::Box,
-    collections::{BTreeMap, BTreeSet},
-    string::String,
+    collections::BTreeSet,
+    string::{String, ToString},
     vec::Vec,
 };
 
 use proto::{
     id::ApplicationName,
     im::{
-        account::{
-            Account, AccountCounts, AccountState, Credential, DeviceInfo, Profile, Settings,
-        },
+        account::{Account, AccountState, Credential, Settings},
         id::{ConversationId, GroupId, Sequence, SessionId, UserId, UserSeq},
         live_chat::{LiveChatId, LiveChatLease},
     },
     store::Direction,
     time::LogTime,
 };
-use serde::{Deserialize, Serialize};
 
-use crate::model::{
-    command::{ExtraRules, ScheduledMessage},
-    conversation::{Entity, Head, UserConversation},
-    group::{Attribute, Ban, Channel, Group, JoinRequest, Member, Pin},
-    message::{Edit, Message},
-    relation::{Block, Follow, Friend, FriendGroups, FriendRequest, Relation},
-    thread::{ThreadListCursor, ThreadView},
-};
+use crate::model::{group::Group, message::Message, thread::ThreadListCursor};
+
+/// The body of a frame from the server.
+pub type Response = proto_chat::server_frame::Body;
 
 /// A query to the replicated state.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -71,8 +64,6 @@ pub enum QueryKind {
     Devices(UserId),
     /// Accounts by id. Back end only.
     Accounts(PageOf<UserId>),
-    /// How many of each an own account has.
-    Counts(UserId),
     /// Profiles, at most `PAGE_MAX`, as far as the viewer may see.
     Profiles(Vec<UserId>),
     /// Everything between an own account and another.
@@ -157,8 +148,6 @@ pub enum QueryKind {
     Groups(PageOf<GroupId>),
     /// Members by id. Members only.
     Members(GroupId, PageOf<UserId>),
-    /// One member. Members only.
-    Member(GroupId, UserId),
     /// Pending join requests. Administrators only.
     JoinRequests(GroupId, PageOf<UserId>),
     /// Who is banned. Administrators only.
@@ -220,14 +209,6 @@ pub struct CommunitySearch {
     /// Each of these must be found in the name.
     pub words: String,
     pub page: PageOf<GroupId>,
-}
-
-/// Part of the results of a search whose work is bounded, so that even an empty part may go on.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Matches<T, Cursor> {
-    pub rows: Vec<T>,
-    /// Where to go on; `None`: this was all.
-    pub next: Option<Cursor>,
 }
 
 /// What to search for.
@@ -299,7 +280,7 @@ pub struct SyncFrom {
 }
 
 /// How far a device knows the heads of its user's conversations.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct HeadCursor {
     /// The history that it belongs to: when the cluster was last restored from a backup, or else
     /// 0.
@@ -308,116 +289,6 @@ pub struct HeadCursor {
     pub at: LogTime,
     /// Of those that moved at `at`, those up to here are known; `None`: none.
     pub after: Option<ConversationId>,
-}
-
-/// The answer to a [`QueryKind::Sync`].
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct SyncAnswer {
-    /// Changes were dropped: the device needs a full resync, then continues from `next`.
-    pub reset: bool,
-    /// Things that changed, each once, with their present value.
-    pub changes: Vec<(UserSeq, Entity, Value)>,
-    /// The last change the device knows with this answer.
-    pub next: UserSeq,
-    /// Conversations whose head moved: messages came, or were changed, or the group was. Some may
-    /// be known already.
-    pub heads: Vec<ConversationView>,
-    /// With `peers`: the profiles that changed.
-    pub profiles: Vec<ProfileView>,
-    /// How far the device knows the heads with this answer.
-    pub next_heads: HeadCursor,
-    /// There is more of either.
-    pub more: bool,
-}
-
-/// The present value of a thing that changed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Value {
-    /// It is gone.
-    Gone,
-    /// It is there, and the entity says all.
-    There,
-    /// The account.
-    Account(Box<Account>),
-    /// The profile.
-    Profile(Box<Profile>),
-    /// A login.
-    Device(Box<DeviceInfo>),
-    /// A friend.
-    Friend(Box<Friend>),
-    /// A request.
-    Request(Box<FriendRequest>),
-    /// Friend groups.
-    FriendGroups(Box<FriendGroups>),
-    /// A block.
-    Block(Block),
-    /// A follow.
-    Follow(Follow),
-    /// A conversation.
-    Conversation(Box<ConversationView>),
-    /// A request to join.
-    JoinRequest(Box<JoinRequest>),
-    /// A thread.
-    Thread(Box<ThreadView>),
-}
-
-/// A conversation as one user sees it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ConversationView {
-    pub conversation: ConversationId,
-    /// Where it stands.
-    pub head: Head,
-    /// What the user keeps of it.
-    pub own: UserConversation,
-    /// The user's part in it: role, cursors, mute.
-    pub member: Member,
-    /// Where the other one stands, if it is private.
-    pub peer: Option<CursorView>,
-    /// How many messages the user has not read, without its own and those that do not count.
-    pub unread: u64,
-    /// Whether it is in the list: it is not hidden, or something came since.
-    pub listed: bool,
-    /// Its last message, if the user sees one.
-    pub last: Option<Box<Message>>,
-    /// The name of the group or of the peer.
-    pub title: String,
-    /// The avatar of the group or of the peer.
-    pub avatar: String,
-    /// Whether an unread message mentions the user.
-    pub mentioned: bool,
-    /// The first message that the user can see.
-    pub first_visible: Sequence,
-    /// The time by which the list is ordered.
-    pub active_at: LogTime,
-    /// Unread replies in the threads that the user follows.
-    pub thread_unread: u64,
-    /// The id and the name of its community, if it is a channel.
-    pub community: Option<(GroupId, String)>,
-}
-
-/// A profile as another user may see it, with what the viewer needs beside it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ProfileView {
-    pub user: UserId,
-    /// Whether the account may be used.
-    pub state: AccountState,
-    /// What the viewer may see.
-    pub profile: Profile,
-}
-
-/// A group as the viewer may see it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct GroupView {
-    pub group: GroupId,
-    pub value: Group,
-    /// Where its conversation stands: counts, version, whether all are muted.
-    pub head: Head,
-    /// The viewer's part in it, if it is a member.
-    pub member: Option<Member>,
-    /// Present if it is a channel.
-    pub channel: Option<Channel>,
-    /// The rules that `value` lacks, as they are in force.
-    pub extra_rules: ExtraRules,
 }
 
 /// Part of a list, by key.
@@ -429,65 +300,12 @@ pub struct Page<K, V> {
     pub more: bool,
 }
 
-/// Messages, in the order asked for.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct HistoryPage {
-    /// The messages the viewer may see, without those it deleted for itself.
-    pub messages: Vec<Message>,
-    /// The first message the viewer could see now: pages end there.
-    pub first: Sequence,
-    /// The last message there is.
-    pub head: Sequence,
-    /// The conversation's revision.
-    pub revision: u64,
-    /// Where to go on; `None`: this was the end.
-    pub next: Option<Sequence>,
-}
-
-/// Messages that were changed, in order of change.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct RevisionPage {
-    /// Those that the viewer may see.
-    pub messages: Vec<Message>,
-    /// The revision to ask after next.
-    pub revision: u64,
-    /// There are later ones.
-    pub more: bool,
-}
-
-/// Who has read and received a message.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Receipts {
-    /// Who has read it, the sender not counted.
-    pub read: BTreeSet<UserId>,
-    /// Who has received it and not read it.
-    pub delivered: BTreeSet<UserId>,
-    /// Who could see it and has neither.
-    pub unread: BTreeSet<UserId>,
-}
-
-/// Where a participant stands.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct CursorView {
-    /// Has read up to here.
-    pub read: Sequence,
-    /// Has received up to here.
-    pub delivered: Sequence,
-    /// Joined after the messages before this one, so the cursors say nothing of them.
-    pub visible_from: Sequence,
-}
-
-/// Unread messages over all conversations.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct UnreadTotal {
-    /// In all conversations of the list.
-    pub messages: u64,
-    /// Without muted conversations: the badge.
-    pub badge: u64,
-    /// Conversations with unread messages.
-    pub conversations: u32,
-    /// Unread replies in followed threads, which the other fields leave out.
-    pub thread_unread: u64,
+impl<K: ToString, V> Page<K, V> {
+    /// The cursor of the next page as a response has it: empty if this is the last.
+    #[must_use]
+    pub fn next(&self) -> String {
+        self.rows.last().filter(|_| self.more).map(|(key, _)| key.to_string()).unwrap_or_default()
+    }
 }
 
 /// Whether a token is good.
@@ -501,101 +319,40 @@ pub struct Access {
     pub good: bool,
 }
 
-/// The answer to a [`QueryKind`], of the like name.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The answer to a [`QueryKind`]. The kinds that only the node asks have variants of their name.
+#[derive(Clone, Debug, PartialEq)]
+#[expect(clippy::large_enum_variant, reason = "nearly every answer is a response")]
 pub enum Answer {
+    /// To every kind that a client can ask. Its files have addresses, which are not yet links.
+    Response(Response),
     /// To `Settings`.
     Settings(Settings),
-    /// To `Account`.
-    Account(Account),
     /// To `Credential`, with the account's state and epoch.
     Credential(Credential, AccountState, u32),
     /// To `Access`.
     Access(Access),
-    /// To `Devices`.
-    Devices(Vec<DeviceInfo>),
     /// To `Accounts`.
     Accounts(Page<UserId, Account>),
-    /// To `Counts`.
-    Counts(AccountCounts),
-    /// To `Profiles`: those that exist.
-    Profiles(Vec<ProfileView>),
-    /// To `Relation`.
-    Relation(Box<Relation>),
     /// To `Blockers`.
     Blockers(BTreeSet<UserId>),
     /// To `MayMessage`.
     MayMessage(bool),
-    /// To `Friends`.
-    Friends(Page<UserId, Friend>),
-    /// To `FriendGroups`.
-    FriendGroups(FriendGroups),
-    /// To `RequestsIn` and `RequestsOut`.
-    Requests(Page<UserId, FriendRequest>),
-    /// To `Blocks`.
-    Blocks(Page<UserId, Block>),
-    /// To `Following` and `Followers`.
-    Follows(Page<UserId, Follow>),
-    /// To `Conversations`.
-    Conversations(Page<ListCursor, ConversationView>),
-    /// To `Conversation`.
-    Conversation(Box<ConversationView>),
     /// To `Memberships`.
     Memberships(Vec<GroupId>),
-    /// To `Unread`.
-    Unread(UnreadTotal),
-    /// To `Sync`.
-    Sync(Box<SyncAnswer>),
-    /// To `History` and `Replies`.
-    History(HistoryPage),
-    /// To `Revisions`.
-    Revisions(RevisionPage),
     /// To `Message`.
     Message(Box<Message>),
-    /// To `Edits`.
-    Edits(Vec<Edit>),
-    /// To `Reactions`.
-    Reactions(Page<UserId, LogTime>),
-    /// To `Receipts`.
-    Receipts(Receipts),
-    /// To `Cursors`.
-    Cursors(Page<UserId, CursorView>),
-    /// To `Pins`.
-    Pins(Vec<(Sequence, Pin)>),
-    /// To `Mentions`.
-    Mentions(Vec<Sequence>),
-    /// To `Group`.
-    Group(Box<GroupView>),
     /// To `Groups`.
     Groups(Page<GroupId, Group>),
-    /// To `Members`.
-    Members(Page<UserId, Member>),
-    /// To `Member`.
-    Member(Box<Member>),
-    /// To `JoinRequests`.
-    JoinRequests(Page<UserId, JoinRequest>),
-    /// To `Bans`.
-    Bans(Page<UserId, Ban>),
-    /// To `Attributes`.
-    Attributes(BTreeMap<String, Attribute>),
-    /// To `Counters`.
-    Counters(BTreeMap<String, i64>),
-    /// To `Channels`.
-    Channels(Vec<GroupView>),
     /// To `NextDue`.
     NextDue(Option<LogTime>),
     /// To `LiveChat`.
     LiveChat(Option<LiveChatLease>),
-    /// To `Search`.
-    Found(Box<SearchResults>),
-    /// To `Threads`.
-    Threads(Page<ThreadListCursor, ThreadView>),
-    /// To `Thread`.
-    Thread(Box<ThreadView>),
-    /// To `Scheduled`.
-    Scheduled(Vec<ScheduledMessage>),
-    /// To `FindMembers`.
-    FoundMembers(Matches<(UserId, Member), MemberCursor>),
-    /// To `Communities`.
-    Communities(Matches<GroupView, GroupId>),
+}
+
+impl Answer {
+    /// The response for a client; `None` if it answers a question of the node.
+    #[must_use]
+    pub fn into_response(self) -> Option<Response> {
+        if let Self::Response(response) = self { Some(response) } else { None }
+    }
 }

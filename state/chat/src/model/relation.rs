@@ -57,20 +57,3 @@ pub struct FriendGroups {
     /// Names by number.
     pub names: BTreeMap<u16, String>,
 }
-
-/// Everything between two accounts, as one of them sees it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Relation {
-    /// They are friends.
-    pub friend: Option<Friend>,
-    /// The owner blocked the peer.
-    pub blocked: Option<Block>,
-    /// The owner follows the peer.
-    pub following: Option<Follow>,
-    /// The peer follows the owner.
-    pub follower: Option<Follow>,
-    /// The peer asked the owner.
-    pub asked_by_peer: Option<FriendRequest>,
-    /// The owner asked the peer.
-    pub asked_by_owner: Option<FriendRequest>,
-}

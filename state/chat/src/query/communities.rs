@@ -3,34 +3,30 @@
 use alloc::{string::String, vec::Vec};
 
 use proto::{
-    application::{claimant, without_prefix},
+    application::without_prefix,
     id::ApplicationName,
     im::{GroupId, Reject, UserId, reject::Part},
     store::{View, after_prefix},
     time::LogTime,
 };
+use proto_chat as pb;
 
 use super::{Reader, group};
 use crate::{
     check,
     key::{self, Key, table},
     model::{
-        Answer,
+        Response,
         limit::{NAME_BYTES_MAX, PAGE_MAX},
-        query::{CommunitySearch, Matches},
+        query::CommunitySearch,
     },
     people::{name_has_words, plain, words_of},
     scan::Scan,
+    to_wire,
 };
 
 /// Most communities of the caller's that one query reads.
 const SCANNED_MAX: usize = 2_000;
-
-/// Only a node knows the cluster's applications, so here every prefix counts as one.
-pub(super) fn answer(reader: &Reader<'_>, search: &CommunitySearch) -> Result<Answer, Reject> {
-    let is_in_reach = |id: &str| search.application.is_some() || claimant(id).is_none();
-    find_communities(reader.view, reader.viewer, search, &is_in_reach)
-}
 
 /// Answers a search of `viewer`, or of the back end. Neither results nor cursor name a community
 /// that is not in reach.
@@ -45,7 +41,7 @@ pub fn find_communities(
     viewer: Option<&UserId>,
     search: &CommunitySearch,
     is_in_reach: &dyn Fn(&str) -> bool,
-) -> Result<Answer, Reject> {
+) -> Result<Response, Reject> {
     check::within(Part::Request, search.words.len(), NAME_BYTES_MAX)?;
     let reader = Reader { view, at: LogTime(0), viewer };
     let query = plain(&search.words);
@@ -53,23 +49,23 @@ pub fn find_communities(
     let limit = search.page.limit.clamp(1, PAGE_MAX);
     let application = search.application.as_ref().map(ApplicationName::prefix).unwrap_or_default();
 
-    let mut rows = Vec::new();
+    let mut groups = Vec::new();
     let mut reached = search.page.after.clone();
     for _ in 0..SCANNED_MAX {
         let Some(id) = next(view, &application, reached.as_ref(), is_in_reach) else {
-            return Ok(Answer::Communities(Matches { rows, next: None }));
+            return Ok(Response::Groups(pb::Groups { groups, next: String::new() }));
         };
-        if rows.len() == limit {
+        if groups.len() == limit {
             break;
         }
 
         let name = reader.read(&key::group(&id)).unwrap_or_default().info.name;
         if words.is_empty() || name_has_words(&name, &words) {
-            rows.extend(group::group(&reader, &id));
+            groups.extend(group::group(&reader, &id));
         }
         reached = Some(id);
     }
-    Ok(Answer::Communities(Matches { rows, next: reached }))
+    Ok(Response::Groups(pb::Groups { groups, next: to_wire::or_empty(reached.as_ref()) }))
 }
 
 /// The first discoverable community in reach that follows one, and whose id begins with

@@ -1,12 +1,13 @@
 //! Conversation queries: a user's list, unread counts and mentions.
 
-use alloc::{boxed::Box, collections::BTreeSet, string::String, vec::Vec};
+use alloc::{collections::BTreeSet, string::String, vec::Vec};
 use core::ops::Range;
 
 use proto::{
     im::{ConversationId, Reject, Sequence, UserId},
     time::LogTime,
 };
+use proto_chat as pb;
 
 use super::{Reader, details, thread::VisibleThreads};
 use crate::{
@@ -14,13 +15,13 @@ use crate::{
     conversation::first_visible,
     key::{self, Key, table},
     model::{
-        Answer, Body, Head, Member, Message, QueryKind, UserConversation,
+        Body, Head, Member, Message, QueryKind, Response, UserConversation,
         limit::{CONVERSATIONS_MAX, PAGE_MAX},
-        query::{ConversationView, CursorView, ListCursor, Page, PageOf, UnreadTotal},
+        query::{ListCursor, PageOf},
     },
     own_unread::OwnUnread,
     scan::Scan,
-    tx,
+    to_wire, tx,
 };
 
 /// What one conversation adds to a user's unread total.
@@ -40,30 +41,20 @@ impl Unread {
     }
 }
 
-pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {
+pub(super) fn respond(reader: &Reader<'_>, ask: &QueryKind) -> Result<Response, Reject> {
     match ask {
         QueryKind::Conversations(user, page) => {
             reader.only(user)?;
-            Ok(Answer::Conversations(list(reader, user, page)))
+            Ok(Response::Conversations(list(reader, user, page)))
         }
         QueryKind::Conversation(user, conversation) => {
             reader.only(user)?;
             let found = view(reader, user, conversation).ok_or(Reject::ConversationNotFound)?;
-            Ok(Answer::Conversation(Box::new(found)))
-        }
-        QueryKind::Memberships(user) => {
-            reader.only(user)?;
-            let of_groups = |(id, _)| match id {
-                ConversationId::Group(group) => Some(group),
-                ConversationId::Private(_) => None,
-            };
-            Ok(Answer::Memberships(
-                own_rows(reader, user).into_iter().filter_map(of_groups).collect(),
-            ))
+            Ok(Response::Conversation(found))
         }
         QueryKind::Unread(user) => {
             reader.only(user)?;
-            Ok(Answer::Unread(unread_total(reader, user)))
+            Ok(Response::Unread(unread_total(reader, user)))
         }
         QueryKind::Mentions(user, conversation) => {
             reader.only(user)?;
@@ -75,7 +66,7 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Rej
             }
             found.sort_unstable();
             found.truncate(PAGE_MAX);
-            Ok(Answer::Mentions(found))
+            Ok(Response::Sequences(pb::Sequences { seqs: found.iter().map(|seq| seq.0).collect() }))
         }
         _ => Err(Reject::NotPermitted),
     }
@@ -149,7 +140,7 @@ pub(super) fn view(
     reader: &Reader<'_>,
     user: &UserId,
     conversation: &ConversationId,
-) -> Option<ConversationView> {
+) -> Option<pb::Conversation> {
     let own = reader.read(&key::own(user, conversation))?;
     let head = reader.read(&key::head(conversation))?;
     let member: Member = reader.read(&key::member(conversation, user))?;
@@ -159,11 +150,8 @@ pub(super) fn view(
     };
     let first_visible = first_visible(&head, &member, &own);
     let sees = head.head >= first_visible && !is_hidden();
-    let mut last: Option<Message> =
-        sees.then(|| reader.read(&key::message(conversation, head.head))).flatten();
-    if let Some(last) = &mut last {
-        details::add(reader.view, Some(user), conversation, last);
-    }
+    let last = sees.then(|| reader.read(&key::message(conversation, head.head))).flatten();
+    let last = last.map(|last| details::shown(reader.view, Some(user), conversation, last));
 
     let (title, avatar) = title_and_avatar(reader, user, conversation).unwrap_or_default();
     let may_be_mentioned = conversation.group().is_some() && member.read < head.head;
@@ -174,27 +162,37 @@ pub(super) fn view(
     let peer = conversation.pair().and_then(|pair| pair.other(user));
     let peer = peer.filter(|peer| reader.shows_activity(peer, user));
     let peer: Option<Member> = peer.and_then(|peer| reader.read(&key::member(conversation, peer)));
-    let peer = peer.map(|peer| CursorView {
-        read: peer.read,
-        delivered: peer.delivered,
-        visible_from: peer.visible_from,
-    });
-    Some(ConversationView {
-        conversation: conversation.clone(),
+    let (community, community_title) = community::id_and_name(reader.view, conversation).unzip();
+    Some(pb::Conversation {
+        id: conversation.into(),
+        head: head.head.0,
+        first: head.first.0,
+        revision: head.revision,
+        version: head.version,
+        at: head.at.0,
+        members: head.members,
+        no_unread: !head.counts,
+        role: to_wire::role(member.role).into(),
+        read: member.read.0,
+        delivered: member.delivered.0,
+        peer_read: peer.as_ref().map_or(0, |peer| peer.read.0),
+        peer_delivered: peer.map_or(0, |peer| peer.delivered.0),
         unread: unread(reader, user, conversation, (&head, &member)),
+        thread_unread: thread_unread(&head, &threads),
+        mentioned,
         listed: is_listed(&head, &own),
-        last: last.map(Box::new),
+        active_at: active_at(&head, &own).0,
+        first_visible: first_visible.0,
+        last,
         title,
         avatar,
-        mentioned,
-        first_visible,
-        active_at: active_at(&head, &own),
-        thread_unread: thread_unread(&head, &threads),
-        community: community::id_and_name(reader.view, conversation),
-        head,
-        own,
-        member,
-        peer,
+        community: to_wire::or_empty(community.as_ref()),
+        community_title: community_title.unwrap_or_default(),
+        pinned: own.settings.pinned,
+        muted_until: own.settings.muted_until.0,
+        marks: own.settings.marks,
+        draft: own.settings.draft,
+        folders: own.settings.folders.into_iter().collect(),
     })
 }
 
@@ -223,11 +221,7 @@ fn active_at(head: &Head, own: &UserConversation) -> LogTime {
 /// One page of the list. It is sorted on each query: a user's conversations are few compared with
 /// what ordering them at every message would write. What moved up since the page before comes with
 /// the next one, or it would be missed.
-fn list(
-    reader: &Reader<'_>,
-    user: &UserId,
-    page: &PageOf<ListCursor>,
-) -> Page<ListCursor, ConversationView> {
+fn list(reader: &Reader<'_>, user: &UserId, page: &PageOf<ListCursor>) -> pb::Conversations {
     let limit = page.limit.clamp(1, PAGE_MAX);
     let mut places: Vec<ListCursor> = own_rows(reader, user)
         .into_iter()
@@ -245,17 +239,14 @@ fn list(
     }
     places.sort_by(|a, b| b.cmp(a));
     places.iter_mut().for_each(|place| place.latest = latest);
-    let more = places.len() > limit;
-    places.truncate(limit);
-    let rows = places
-        .into_iter()
-        .filter_map(|place| view(reader, user, &place.conversation).map(|view| (place, view)))
-        .collect();
-    Page { rows, more }
+    let next = to_wire::or_empty(places.get(limit - 1).filter(|_| places.len() > limit));
+    let views =
+        places.iter().take(limit).filter_map(|place| view(reader, user, &place.conversation));
+    pb::Conversations { conversations: views.collect(), next }
 }
 
-fn unread_total(reader: &Reader<'_>, user: &UserId) -> UnreadTotal {
-    let mut total = UnreadTotal::default();
+fn unread_total(reader: &Reader<'_>, user: &UserId) -> pb::Unread {
+    let mut total = pb::Unread::default();
     let has_threads = reader.read(&key::thread_cursor_count(user)).is_some();
     for (conversation, own) in own_rows(reader, user) {
         if has_threads {

@@ -5,8 +5,20 @@ use proto::{
     im::{ConversationId, UserId},
     store::View,
 };
+use proto_chat as pb;
 
-use crate::{blocking::ContributionFilter, key, model::Message, tx};
+use crate::{blocking::ContributionFilter, key, model::Message, to_wire, tx};
+
+/// A stored message in wire form, with its details.
+pub(super) fn shown(
+    view: &dyn View,
+    viewer: Option<&UserId>,
+    conversation: &ConversationId,
+    mut message: Message,
+) -> pb::Message {
+    add(view, viewer, conversation, &mut message);
+    to_wire::message(&message)
+}
 
 /// Fills in the fields of a message that its row does not hold.
 pub(crate) fn add(

@@ -1,82 +1,78 @@
 //! Group queries.
 
-use alloc::{boxed::Box, vec::Vec};
+use alloc::{string::String, vec::Vec};
 
 use proto::im::{ConversationId, GroupId, Reject, Role};
+use proto_chat as pb;
 
 use super::{Reader, members};
 use crate::{
     community,
     group::extra_rules,
-    key::{self, Key, Rest, table},
+    key::{self, table},
     model::{
-        Answer, Group, GroupKind, Head, Member, QueryKind,
+        Group, GroupKind, Head, Member, QueryKind, Response,
         group::{Ban, GroupInfo, JoinRequest},
-        query::{GroupView, Page},
     },
+    to_wire,
 };
 
-pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {
-    match ask {
-        QueryKind::Group(id) => group(reader, id).map(Box::new).map(Answer::Group),
-        QueryKind::Groups(page) => {
-            reader.backend_only()?;
-            let prefix = Key::of(table::GROUP).bytes();
-            let after = page.after.as_ref().map(GroupId::as_str);
-            let parse = |rest: &mut Rest<'_>| GroupId::try_from(rest.text()?).ok();
-            Ok(Answer::Groups(reader.page(&prefix, after, page.limit, parse)))
-        }
+pub(super) fn respond(reader: &Reader<'_>, ask: &QueryKind) -> Result<Response, Reject> {
+    Ok(match ask {
+        QueryKind::Group(id) => Response::Group(group(reader, id)?),
         QueryKind::Members(id, page) => {
             let conversation = inside(reader, id, Role::Member)?;
-            let prefix = key::of_conversation(table::MEMBER, &conversation);
-            Ok(Answer::Members(reader.users(&prefix, page)))
+            let page = reader.users(&key::of_conversation(table::MEMBER, &conversation), page);
+            let members =
+                page.rows.iter().map(|(user, member)| to_wire::member(Some(user), member));
+            Response::Members(pb::Members { members: members.collect(), next: page.next() })
         }
         QueryKind::FindMembers { group, words, page } => {
             // Members search for somebody to write to, administrators also for somebody to remove.
             let finds_disabled = viewer_role(reader, group)? >= Role::Admin;
-            members::find(reader, group, words, page, finds_disabled).map(Answer::FoundMembers)
-        }
-        QueryKind::Member(id, user) => {
-            let conversation = inside(reader, id, Role::Member)?;
-            let member: Option<Member> = reader.read(&key::member(&conversation, user));
-            let member = member.ok_or_else(|| Reject::NotMember { user: user.clone() })?;
-            Ok(Answer::Member(Box::new(member)))
+            Response::Members(members::find(reader, group, words, page, finds_disabled)?)
         }
         QueryKind::JoinRequests(id, page) => {
             inside(reader, id, Role::Admin)?;
-            let prefix = key::of_group(table::JOIN_REQUEST, id);
-            let mut found: Page<_, JoinRequest> = reader.users(&prefix, page);
-            found.rows.retain(|(_, request)| request.expires_at > reader.at);
-            Ok(Answer::JoinRequests(found))
+            let page = reader.users::<JoinRequest>(&key::of_group(table::JOIN_REQUEST, id), page);
+            let pending = page.rows.iter().filter(|(_, request)| request.expires_at > reader.at);
+            let joins = pending.map(|(user, request)| to_wire::join_request(Some(user), request));
+            Response::Joins(pb::Joins { joins: joins.collect(), next: page.next() })
         }
         QueryKind::Bans(id, page) => {
             inside(reader, id, Role::Admin)?;
-            let mut found: Page<_, Ban> = reader.users(&key::of_group(table::BAN, id), page);
-            found.rows.retain(|(_, ban)| ban.until.is_none_or(|until| until > reader.at));
-            Ok(Answer::Bans(found))
+            let page = reader.users::<Ban>(&key::of_group(table::BAN, id), page);
+            let in_force =
+                page.rows.iter().filter(|(_, ban)| ban.until.is_none_or(|until| until > reader.at));
+            let bans = in_force.map(|(user, ban)| to_wire::ban(user, ban)).collect();
+            Response::Bans(pb::Bans { bans, next: page.next() })
         }
         QueryKind::Attributes(id) => {
             inside(reader, id, Role::Member)?;
-            Ok(Answer::Attributes(reader.read(&key::attributes(id)).unwrap_or_default()))
+            let stored = reader.read(&key::attributes(id)).unwrap_or_default().into_iter();
+            let attributes = stored
+                .map(|(key, it)| (key, pb::Attribute { value: it.value, version: it.version }));
+            Response::Attributes(pb::Attributes { attributes: attributes.collect() })
         }
         QueryKind::Counters(id) => {
             inside(reader, id, Role::Member)?;
-            Ok(Answer::Counters(reader.read(&key::counters(id)).unwrap_or_default()))
+            let counters = reader.read(&key::counters(id)).unwrap_or_default();
+            Response::Counters(pb::Counters { counters })
         }
         QueryKind::Channels(id) => {
             inside(reader, id, Role::Member)?;
             let ids = community::channels_of(reader.view, id);
-            let mut channels: Vec<_> = ids.iter().flat_map(|id| group(reader, id)).collect();
-            channels.sort_by_key(|view| view.value.created_at);
-            Ok(Answer::Channels(channels))
+            let mut groups: Vec<_> = ids.iter().flat_map(|id| group(reader, id)).collect();
+            groups.sort_by_key(|channel| channel.created_at);
+            Response::Groups(pb::Groups { groups, next: String::new() })
         }
-        _ => Err(Reject::NotPermitted),
-    }
+        _ => return Err(Reject::NotPermitted),
+    })
 }
 
 /// The group, if it was not dismissed. Non-members see what they need to join it, and so nothing
 /// of a private group, or of a channel that they cannot join.
-pub(super) fn group(reader: &Reader<'_>, id: &GroupId) -> Result<GroupView, Reject> {
+pub(super) fn group(reader: &Reader<'_>, id: &GroupId) -> Result<pb::Group, Reject> {
     let conversation = ConversationId::Group(id.clone());
     let value: Option<Group> = reader.read(&key::group(id));
     let head: Option<Head> = reader.read(&key::head(&conversation));
@@ -100,8 +96,16 @@ pub(super) fn group(reader: &Reader<'_>, id: &GroupId) -> Result<GroupView, Reje
             ..GroupInfo::default()
         };
     }
-    let extra_rules = extra_rules::read(reader.view, id);
-    Ok(GroupView { group: id.clone(), value, head, member, channel, extra_rules })
+    Ok(pb::Group {
+        members: head.members,
+        version: head.version,
+        muted_all: head.muted,
+        community: to_wire::or_empty(channel.as_ref().map(|channel| &channel.community)),
+        private: channel.is_some_and(|channel| channel.is_private),
+        // The viewer knows who it is.
+        member: member.map(|member| to_wire::member(None, &member)),
+        ..to_wire::group(id, &value, extra_rules::read(reader.view, id))
+    })
 }
 
 /// The conversation of a group that the viewer stands in at least so high.

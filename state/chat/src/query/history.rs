@@ -1,77 +1,89 @@
 //! Message history queries. Users see messages from where they joined or cleared, except those they
 //! deleted for themselves.
 
-use alloc::{boxed::Box, collections::BTreeSet, vec::Vec};
+use alloc::{collections::BTreeSet, string::ToString as _, vec::Vec};
 
 use proto::{
     im::{ConversationId, Reject, Sequence, UserId},
-    store::{Direction, ScanControl},
+    store::{Direction, ScanControl, View},
+    time::LogTime,
 };
+use proto_chat as pb;
 
-use super::{Reader, conversation::sequences, details};
+use super::{Reader, conversation::sequences, details, users};
 use crate::{
     blocking::ContributionFilter,
     conversation::first_visible,
-    key::{self, Key, Rest, table},
+    key::{self, Key, table},
     model::{
-        Answer, Head, Member, Message, QueryKind, UserConversation,
+        Head, Member, Message, QueryKind, Response, UserConversation,
         limit::{EDITS_MAX, PAGE_MAX, PINS_MAX, RECEIPT_MEMBERS_MAX},
-        query::{CursorView, HistoryPage, Page, PageOf, Receipts, RevisionPage},
+        message::Edit,
+        query::{Page, PageOf},
     },
     scan::Scan,
-    thread_cursor, tx,
+    thread_cursor, to_wire, tx,
 };
 
-pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {
+pub(super) fn respond(reader: &Reader<'_>, ask: &QueryKind) -> Result<Response, Reject> {
     match ask {
         QueryKind::History { conversation, from, direction, limit } => {
             let sight = VisibleRange::new(reader, conversation)?;
-            Ok(Answer::History(sight.history(None, *from, *direction, *limit)))
+            Ok(Response::Messages(sight.history(None, *from, *direction, *limit)))
         }
         QueryKind::Replies { conversation, root, from, direction, limit } => {
             let sight = VisibleRange::new(reader, conversation)?;
             let thread = reader.read(&key::thread(conversation, *root));
             let message = reader.read(&key::message(conversation, *root));
             crate::thread::check_root(thread.as_ref(), message.as_ref(), *root, sight.first)?;
-            Ok(Answer::History(sight.history(Some(*root), *from, *direction, *limit)))
+            Ok(Response::Messages(sight.history(Some(*root), *from, *direction, *limit)))
         }
         QueryKind::Revisions { conversation, after, limit } => {
             let sight = VisibleRange::new(reader, conversation)?;
-            Ok(Answer::Revisions(sight.revisions(*after, *limit)))
-        }
-        QueryKind::Message(conversation, seq) => {
-            let sight = VisibleRange::new(reader, conversation)?;
-            Ok(Answer::Message(Box::new(sight.detailed(sight.message(*seq)?))))
+            Ok(Response::Revisions(sight.revisions(*after, *limit)))
         }
         QueryKind::Edits(conversation, seq) => {
-            let sight = VisibleRange::new(reader, conversation)?;
-            sight.message(*seq)?;
-            let prefix = Key::of(table::EDIT).conversation(conversation).number(seq.0).bytes();
-            let edits = tx::rows(reader.view, &prefix, EDITS_MAX.into(), |rest| rest.number());
-            Ok(Answer::Edits(edits.into_iter().map(|(_, edit)| edit).collect()))
+            let one = |edit: &Edit| pb::EditInfo {
+                content: Some(to_wire::content(&edit.content)),
+                until: edit.until.0,
+            };
+            let edits = edits(reader.view, reader.viewer, conversation, *seq)?;
+            Ok(Response::Edits(pb::Edits { edits: edits.iter().map(one).collect() }))
         }
         QueryKind::Reactions(conversation, seq, reaction, page) => {
             let sight = VisibleRange::new(reader, conversation)?;
             let spellings = crate::reaction::stored_spellings(&sight.message(*seq)?, reaction);
             let spelling = spellings.first().unwrap_or(reaction);
-            Ok(Answer::Reactions(sight.reactions(*seq, spelling, page)))
+            Ok(users(&sight.reactions(*seq, spelling, page)))
         }
         QueryKind::Receipts(conversation, seq) => {
             let sight = VisibleRange::new(reader, conversation)?;
-            sight.receipts(*seq).map(Answer::Receipts)
+            sight.receipts(*seq).map(Response::Receipts)
         }
         QueryKind::Cursors(conversation, page) => {
             let sight = VisibleRange::new(reader, conversation)?;
-            Ok(Answer::Cursors(sight.cursors(page)))
+            Ok(Response::Cursors(sight.cursors(page)))
         }
         QueryKind::Pins(conversation) => {
             VisibleRange::new(reader, conversation)?;
             let prefix = key::of_conversation(table::PIN, conversation);
-            let sequence = |rest: &mut Rest<'_>| rest.number().map(Sequence);
-            Ok(Answer::Pins(tx::rows(reader.view, &prefix, PINS_MAX, sequence)))
+            let seqs = tx::keys(reader.view, &prefix, PINS_MAX, |rest| rest.number());
+            Ok(Response::Sequences(pb::Sequences { seqs }))
         }
         _ => Err(Reject::NotPermitted),
     }
+}
+
+/// The earlier forms of a message that `viewer`, or else the back end, can see, the oldest first.
+pub(crate) fn edits(
+    view: &dyn View,
+    viewer: Option<&UserId>,
+    conversation: &ConversationId,
+    seq: Sequence,
+) -> Result<Vec<Edit>, Reject> {
+    VisibleRange::new(&Reader { view, at: LogTime(0), viewer }, conversation)?.message(seq)?;
+    let prefix = Key::of(table::EDIT).conversation(conversation).number(seq.0).bytes();
+    Ok(Scan::new(view, prefix).values(EDITS_MAX.into()))
 }
 
 /// What of a conversation the viewer can see.
@@ -113,7 +125,7 @@ impl<'a> VisibleRange<'a> {
         from: Sequence,
         direction: Direction,
         limit: usize,
-    ) -> HistoryPage {
+    ) -> pb::Messages {
         let head = self.head.head;
         let (from, to) = match direction {
             Direction::Up => (from.max(self.first), head),
@@ -137,13 +149,18 @@ impl<'a> VisibleRange<'a> {
             let hidden = self.hidden(a.min(b), a.max(b));
             messages.retain(|message| !hidden.contains(&message.seq));
         }
-        let messages = messages.into_iter().map(|message| self.detailed(message)).collect();
-        HistoryPage { messages, first: self.first, head, revision: self.head.revision, next }
+        pb::Messages {
+            conversation: self.conversation.into(),
+            messages: messages.into_iter().map(|message| self.shown(message)).collect(),
+            first: self.first.0,
+            head: head.0,
+            revision: self.head.revision,
+            next: next.map(|seq| seq.0),
+        }
     }
 
-    fn detailed(&self, mut message: Message) -> Message {
-        details::add(self.reader.view, self.reader.viewer, self.conversation, &mut message);
-        message
+    fn shown(&self, message: Message) -> pb::Message {
+        details::shown(self.reader.view, self.reader.viewer, self.conversation, message)
     }
 
     /// The replies in a thread between two sequence numbers, both included.
@@ -198,13 +215,13 @@ impl<'a> VisibleRange<'a> {
             .is_none_or(|viewer| self.reader.view.get(hidden(viewer).bytes()).is_none())
     }
 
-    fn message(&self, seq: Sequence) -> Result<Message, Reject> {
+    pub(super) fn message(&self, seq: Sequence) -> Result<Message, Reject> {
         let sees = seq >= self.first && !self.hidden(seq, seq).contains(&seq);
         let found = sees.then(|| self.reader.read(&key::message(self.conversation, seq))).flatten();
         found.ok_or(Reject::MessageNotFound { seq })
     }
 
-    fn revisions(&self, after: u64, limit: usize) -> RevisionPage {
+    fn revisions(&self, after: u64, limit: usize) -> pb::Revisions {
         let limit = limit.clamp(1, PAGE_MAX);
         let prefix = key::of_conversation(table::REVISION, self.conversation);
         let scan = Scan::new(self.reader.view, prefix).at_least(after.saturating_add(1));
@@ -214,8 +231,8 @@ impl<'a> VisibleRange<'a> {
         let last = found.last().filter(|_| more);
         let revision = last.map_or(self.head.revision, |(revision, _)| *revision);
         let visible = found.into_iter().filter_map(|(_, seq)| self.message(seq).ok());
-        RevisionPage {
-            messages: visible.map(|message| self.detailed(message)).collect(),
+        pb::Revisions {
+            messages: visible.map(|message| self.shown(message)).collect(),
             revision,
             more,
         }
@@ -226,7 +243,7 @@ impl<'a> VisibleRange<'a> {
         seq: Sequence,
         reaction: &str,
         page: &PageOf<UserId>,
-    ) -> Page<UserId, proto::time::LogTime> {
+    ) -> Page<UserId, LogTime> {
         let of_message = Key::of(table::REACTION).conversation(self.conversation).number(seq.0);
         let prefix = of_message.text(reaction).bytes();
         let Reader { view, viewer, .. } = *self.reader;
@@ -240,7 +257,7 @@ impl<'a> VisibleRange<'a> {
 
     /// Computed from cursors, for a reply from those of its thread: no row is written per message
     /// read.
-    fn receipts(&self, seq: Sequence) -> Result<Receipts, Reject> {
+    fn receipts(&self, seq: Sequence) -> Result<pb::Receipts, Reject> {
         let message = self.message(seq)?;
         if self.head.members > RECEIPT_MEMBERS_MAX {
             return Err(Reject::GroupTooLarge { limit: RECEIPT_MEMBERS_MAX });
@@ -249,7 +266,7 @@ impl<'a> VisibleRange<'a> {
         let prefix = key::of_conversation(table::MEMBER, self.conversation);
         let members: Vec<(UserId, Member)> =
             tx::rows(self.reader.view, &prefix, most, |rest| rest.user());
-        let mut receipts = Receipts::default();
+        let mut receipts = pb::Receipts::default();
         for (user, member) in members {
             if message.sender.as_ref() == Some(&user) || !self.is_recipient(&member, &message) {
                 continue;
@@ -266,24 +283,24 @@ impl<'a> VisibleRange<'a> {
             } else {
                 &mut receipts.unread
             };
-            list.insert(user);
+            list.push(user.to_string());
         }
         Ok(receipts)
     }
 
-    fn cursors(&self, page: &PageOf<UserId>) -> Page<UserId, CursorView> {
-        let prefix = key::of_conversation(table::MEMBER, self.conversation);
-        let found: Page<UserId, Member> = self.reader.users(&prefix, page);
-        let cursor = |(user, member): (UserId, Member)| {
-            let mut cursor =
-                CursorView { visible_from: self.first_received(&member), ..CursorView::default() };
-            if self.shows_cursors_of(&user) {
-                cursor.read = member.read;
-                cursor.delivered = member.delivered;
+    fn cursors(&self, page: &PageOf<UserId>) -> pb::Cursors {
+        let page = self.reader.users(&key::of_conversation(table::MEMBER, self.conversation), page);
+        let cursor = |(user, member): &(UserId, Member)| {
+            let first = self.first_received(member).0;
+            let is_shown = self.shows_cursors_of(user);
+            pb::Cursor {
+                user: user.to_string(),
+                read: if is_shown { member.read.0 } else { 0 },
+                delivered: if is_shown { member.delivered.0 } else { 0 },
+                visible_from: if first > 1 { first } else { 0 },
             }
-            (user, cursor)
         };
-        Page { rows: found.rows.into_iter().map(cursor).collect(), more: found.more }
+        pb::Cursors { cursors: page.rows.iter().map(cursor).collect(), next: page.next() }
     }
 
     /// A member whose cursors a block hides seems to have received nothing.

@@ -9,6 +9,7 @@ use proto::{
     im::{AccountState, ConversationId, GroupId, Reject, UserId, reject::Part},
     store::after_prefix,
 };
+use proto_chat as pb;
 
 use super::Reader;
 use crate::{
@@ -19,9 +20,10 @@ use crate::{
     model::{
         Member,
         limit::{NAME_BYTES_MAX, PAGE_MAX},
-        query::{Matches, MemberCursor, PageOf},
+        query::{MemberCursor, PageOf},
     },
     scan::Scan,
+    to_wire,
 };
 
 /// Most candidates of one query.
@@ -44,7 +46,7 @@ pub(super) fn find(
     query: &str,
     page: &PageOf<MemberCursor>,
     finds_disabled: bool,
-) -> Result<Matches<(UserId, Member), MemberCursor>, Reject> {
+) -> Result<pb::Members, Reject> {
     check::within(Part::Request, query.len(), NAME_BYTES_MAX)?;
     // The index has ids without their application.
     let has_prefix = claimant(query).is_some() && claimant(query) == claimant(group.as_str());
@@ -54,27 +56,27 @@ pub(super) fn find(
     let source = Source::choose(reader, group, &typed, page.after.as_ref());
     let limit = page.limit.clamp(1, PAGE_MAX);
 
-    let mut rows = Vec::new();
+    let mut members = Vec::new();
     let mut reached = page.after.clone();
     for _ in 0..CANDIDATES_MAX / CHUNK {
         let candidates = source.after(reader, &conversation, reached.as_ref());
         let is_last = candidates.len() < CHUNK;
         for candidate in candidates {
-            if rows.len() == limit {
-                return Ok(Matches { rows, next: reached });
+            if members.len() == limit {
+                return Ok(pb::Members { members, next: to_wire::or_empty(reached.as_ref()) });
             }
             if let Some(member) = matching(reader, &conversation, &source, &typed, &candidate)
                 && (finds_disabled || !is_disabled(reader, &candidate.user))
             {
-                rows.push((candidate.user.clone(), member));
+                members.push(to_wire::member(Some(&candidate.user), &member));
             }
             reached = Some(candidate);
         }
         if is_last {
-            return Ok(Matches { rows, next: None });
+            return Ok(pb::Members { members, next: String::new() });
         }
     }
-    Ok(Matches { rows, next: reached })
+    Ok(pb::Members { members, next: to_wire::or_empty(reached.as_ref()) })
 }
 
 fn is_disabled(reader: &Reader<'_>, user: &UserId) -> bool {

@@ -1,11 +1,15 @@
 //! Read-only queries, computed from the current rows.
+//!
+//! A client's query is answered with the message of the wire schema, which holds only what its
+//! viewer may see. `internal` has the queries that only the node asks.
 
-mod account;
+pub(crate) mod account;
 pub(crate) mod communities;
 pub(crate) mod conversation;
 pub(crate) mod details;
 mod group;
-mod history;
+pub(crate) mod history;
+mod internal;
 mod members;
 mod relation;
 pub(crate) mod search;
@@ -13,22 +17,24 @@ mod sync;
 mod thread;
 
 use proto::{
+    application::claimant,
     im::{ConversationId, Reject, UserId},
     store::View,
     time::LogTime,
 };
+use proto_chat as pb;
 use serde::de::DeserializeOwned;
 
 use crate::{
-    ChatRows, Signal, expiry,
+    ChatRows, Signal,
     key::{self, Rest},
     model::{
-        Answer, Member, Query, QueryKind,
+        Answer, Member, Query, QueryKind, Response,
         limit::PAGE_MAX,
         query::{Page, PageOf},
     },
     scan::Scan,
-    scheduled, tx,
+    scheduled, to_wire, tx,
 };
 
 /// Answers a query. `at` is the time now, as far as it is known; only what ends by itself depends
@@ -41,74 +47,74 @@ use crate::{
 /// When a row cannot be read: the replica is damaged and must not go on.
 pub fn query(view: &dyn View, at: LogTime, query: &Query) -> Result<Answer, Reject> {
     let reader = Reader { view, at, viewer: query.viewer.as_ref() };
-    match &query.kind {
-        QueryKind::Settings => Ok(Answer::Settings(tx::settings(view))),
-        QueryKind::NextDue => {
-            reader.backend_only()?;
-            Ok(Answer::NextDue(expiry::next_due(view)))
-        }
-        QueryKind::LiveChat(room) => {
-            reader.backend_only()?;
-            Ok(Answer::LiveChat(reader.read(&key::live(room))))
-        }
-        QueryKind::Account(_)
+    let kind = &query.kind;
+    let response = match kind {
+        QueryKind::Settings
         | QueryKind::Credential(_)
         | QueryKind::Access { .. }
-        | QueryKind::Devices(_)
         | QueryKind::Accounts(_)
-        | QueryKind::Counts(_)
-        | QueryKind::Profiles(_) => account::answer(&reader, &query.kind),
-        QueryKind::Relation { .. }
         | QueryKind::Blockers { .. }
         | QueryKind::MayMessage { .. }
+        | QueryKind::Memberships(_)
+        | QueryKind::Message(..)
+        | QueryKind::Groups(_)
+        | QueryKind::NextDue
+        | QueryKind::LiveChat(_) => return internal::answer(&reader, kind),
+        QueryKind::Account(_) | QueryKind::Devices(_) | QueryKind::Profiles(_) => {
+            account::respond(&reader, kind)?
+        }
+        QueryKind::Relation { .. }
         | QueryKind::Friends(..)
         | QueryKind::FriendGroups(_)
         | QueryKind::RequestsIn(..)
         | QueryKind::RequestsOut(..)
         | QueryKind::Blocks(..)
         | QueryKind::Following(..)
-        | QueryKind::Followers(..) => relation::answer(&reader, &query.kind),
+        | QueryKind::Followers(..) => relation::respond(&reader, kind)?,
         QueryKind::Conversations(..)
         | QueryKind::Conversation(..)
-        | QueryKind::Memberships(_)
         | QueryKind::Unread(_)
-        | QueryKind::Mentions(..) => conversation::answer(&reader, &query.kind),
-        QueryKind::Communities(search) => communities::answer(&reader, search),
-        QueryKind::Sync(from) => sync::answer(&reader, from),
-        QueryKind::Search(search) => {
-            let mut answer = search::answer(&reader, search)?;
-            if let Answer::Found(found) = &mut answer {
-                for (conversation, message) in &mut found.messages {
-                    details::add(view, Some(&search.user), conversation, message);
-                }
-            }
-            Ok(answer)
+        | QueryKind::Mentions(..) => conversation::respond(&reader, kind)?,
+        // Only a node knows the cluster's applications, so here every prefix counts as one.
+        QueryKind::Communities(search) => {
+            let is_in_reach = |id: &str| search.application.is_some() || claimant(id).is_none();
+            communities::find_communities(view, reader.viewer, search, &is_in_reach)?
         }
-        QueryKind::Thread(..) | QueryKind::Threads(..) => thread::answer(&reader, &query.kind),
+        QueryKind::Sync(from) => Response::Synced(sync::respond(&reader, from)?),
+        QueryKind::Search(search) => {
+            let found = search::search(view, reader.viewer, search, search::SearchMethod::Scan)?;
+            Response::Found(to_wire::found(&found))
+        }
+        QueryKind::Thread(..) | QueryKind::Threads(..) => thread::respond(&reader, kind)?,
         QueryKind::Scheduled(user) => {
             reader.only(user)?;
-            Ok(Answer::Scheduled(scheduled::list(view, user)))
+            let messages = scheduled::list(view, user).iter().map(to_wire::scheduled).collect();
+            Response::ScheduledMessages(pb::ScheduledMessages { messages })
         }
         QueryKind::History { .. }
         | QueryKind::Replies { .. }
         | QueryKind::Revisions { .. }
-        | QueryKind::Message(..)
         | QueryKind::Edits(..)
         | QueryKind::Reactions(..)
         | QueryKind::Receipts(..)
         | QueryKind::Cursors(..)
-        | QueryKind::Pins(_) => history::answer(&reader, &query.kind),
+        | QueryKind::Pins(_) => history::respond(&reader, kind)?,
         QueryKind::Group(_)
-        | QueryKind::Groups(_)
         | QueryKind::Members(..)
         | QueryKind::FindMembers { .. }
-        | QueryKind::Member(..)
         | QueryKind::JoinRequests(..)
         | QueryKind::Bans(..)
         | QueryKind::Attributes(_)
         | QueryKind::Channels(_)
-        | QueryKind::Counters(_) => group::answer(&reader, &query.kind),
-    }
+        | QueryKind::Counters(_) => group::respond(&reader, kind)?,
+    };
+    Ok(Answer::Response(response))
+}
+
+/// The users of a page, without what its rows hold.
+fn users<V>(page: &Page<UserId, V>) -> Response {
+    let users = to_wire::names(page.rows.iter().map(|(user, _)| user));
+    Response::Users(pb::Users { users, next: page.next() })
 }
 
 /// What a conversation adds to a user's unread total, if the user is in it.

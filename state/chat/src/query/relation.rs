@@ -1,65 +1,51 @@
 //! Relation queries: friends, requests, blocks and follows. Expired requests are omitted.
 
 use proto::im::{Reject, UserId};
+use proto_chat as pb;
 
-use super::Reader;
+use super::{Reader, users};
 use crate::{
     key::{self, table},
-    message,
     model::{
-        Answer, Friend, FriendRequest, QueryKind,
-        query::{Page, PageOf},
-        relation::{FriendGroups, Relation},
+        Block, Follow, FriendRequest, QueryKind, Response, query::PageOf, relation::FriendGroups,
     },
+    to_wire,
 };
 
-pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {
+pub(super) fn respond(reader: &Reader<'_>, ask: &QueryKind) -> Result<Response, Reject> {
     let rows = |table, user: &UserId| reader.only(user).map(|()| key::of_user(table, user));
-    match ask {
+    Ok(match ask {
         QueryKind::Relation { user, peer } => {
             reader.only(user)?;
-            Ok(Answer::Relation(alloc::boxed::Box::new(relation(reader, user, peer))))
-        }
-        QueryKind::Blockers { user, peers } => {
-            reader.backend_only()?;
-            let blockers = peers.iter().filter(|peer| !reader.shows_activity(peer, user));
-            Ok(Answer::Blockers(blockers.cloned().collect()))
-        }
-        QueryKind::MayMessage { user, peer } => {
-            reader.backend_only()?;
-            let account = reader.read(&key::account(peer));
-            let takes = |account| message::check_contact(reader.view, user, peer, &account).is_ok();
-            Ok(Answer::MayMessage(account.is_some_and(takes)))
+            Response::Relation(relation(reader, user, peer))
         }
         QueryKind::Friends(user, page) => {
-            let mut friends: Page<UserId, Friend> = reader.users(&rows(table::FRIEND, user)?, page);
+            let page = reader.users(&rows(table::FRIEND, user)?, page);
             let groups = friend_groups(reader, user);
-            for (_, friend) in &mut friends.rows {
-                hide_gone(friend, &groups);
-            }
-            Ok(Answer::Friends(friends))
+            let friends = page.rows.iter().map(|(peer, row)| to_wire::friend(peer, row, &groups));
+            Response::Friends(pb::Friends { friends: friends.collect(), next: page.next() })
         }
         QueryKind::FriendGroups(user) => {
             reader.only(user)?;
-            Ok(Answer::FriendGroups(friend_groups(reader, user)))
+            Response::FriendGroups(to_wire::friend_groups(&friend_groups(reader, user)))
         }
         QueryKind::RequestsIn(user, page) => {
-            Ok(Answer::Requests(requests(reader, &rows(table::REQUEST_IN, user)?, page)))
+            requests(reader, &rows(table::REQUEST_IN, user)?, page)
         }
         QueryKind::RequestsOut(user, page) => {
-            Ok(Answer::Requests(requests(reader, &rows(table::REQUEST_OUT, user)?, page)))
+            requests(reader, &rows(table::REQUEST_OUT, user)?, page)
         }
         QueryKind::Blocks(user, page) => {
-            Ok(Answer::Blocks(reader.users(&rows(table::BLOCK, user)?, page)))
+            users(&reader.users::<Block>(&rows(table::BLOCK, user)?, page))
         }
         QueryKind::Following(user, page) => {
-            Ok(Answer::Follows(reader.users(&rows(table::FOLLOWING, user)?, page)))
+            users(&reader.users::<Follow>(&rows(table::FOLLOWING, user)?, page))
         }
         QueryKind::Followers(user, page) => {
-            Ok(Answer::Follows(reader.users(&rows(table::FOLLOWER, user)?, page)))
+            users(&reader.users::<Follow>(&rows(table::FOLLOWER, user)?, page))
         }
-        _ => Err(Reject::NotPermitted),
-    }
+        _ => return Err(Reject::NotPermitted),
+    })
 }
 
 /// An account's friend groups.
@@ -67,33 +53,34 @@ pub(super) fn friend_groups(reader: &Reader<'_>, user: &UserId) -> FriendGroups 
     reader.read(&key::friend_groups(user)).unwrap_or_default()
 }
 
-/// Takes numbers of groups that are gone from a friend.
-pub(super) fn hide_gone(friend: &mut Friend, groups: &FriendGroups) {
-    friend.groups.retain(|number| groups.names.contains_key(number));
+/// What a user keeps of a friend, if they are friends.
+pub(super) fn friend(reader: &Reader<'_>, user: &UserId, peer: &UserId) -> Option<pb::Friend> {
+    let friend = reader.read(&key::friend(user, peer))?;
+    Some(to_wire::friend(peer, &friend, &friend_groups(reader, user)))
 }
 
-fn requests(
+fn requests(reader: &Reader<'_>, prefix: &[u8], page: &PageOf<UserId>) -> Response {
+    let page = reader.users(prefix, page);
+    let requests = page.rows.iter().filter_map(|(peer, request)| pending(reader, peer, request));
+    Response::FriendRequests(pb::FriendRequests { requests: requests.collect(), next: page.next() })
+}
+
+fn pending(
     reader: &Reader<'_>,
-    prefix: &[u8],
-    page: &PageOf<UserId>,
-) -> Page<UserId, FriendRequest> {
-    let mut found: Page<UserId, FriendRequest> = reader.users(prefix, page);
-    found.rows.retain(|(_, request)| request.expires_at > reader.at);
-    found
+    peer: &UserId,
+    request: &FriendRequest,
+) -> Option<pb::FriendRequestInfo> {
+    (request.expires_at > reader.at).then(|| to_wire::friend_request(peer, request))
 }
 
-fn relation(reader: &Reader<'_>, user: &UserId, peer: &UserId) -> Relation {
-    let live = |request: &FriendRequest| request.expires_at > reader.at;
-    let mut friend: Option<Friend> = reader.read(&key::friend(user, peer));
-    if let Some(friend) = &mut friend {
-        hide_gone(friend, &friend_groups(reader, user));
-    }
-    Relation {
-        friend,
-        blocked: reader.read(&key::block(user, peer)),
-        following: reader.read(&key::following(user, peer)),
-        follower: reader.read(&key::follower(user, peer)),
-        asked_by_peer: reader.read(&key::request_in(user, peer)).filter(live),
-        asked_by_owner: reader.read(&key::request_out(user, peer)).filter(live),
+fn relation(reader: &Reader<'_>, user: &UserId, peer: &UserId) -> pb::Relation {
+    let request = |row| pending(reader, peer, &reader.read(&row)?);
+    pb::Relation {
+        friend: friend(reader, user, peer),
+        blocked: reader.has_blocked(user, peer),
+        following: reader.read(&key::following(user, peer)).is_some(),
+        follower: reader.read(&key::follower(user, peer)).is_some(),
+        asked_by_peer: request(key::request_in(user, peer)),
+        asked_by_user: request(key::request_out(user, peer)),
     }
 }

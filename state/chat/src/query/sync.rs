@@ -1,8 +1,8 @@
 //! Incremental device sync: the user's changed entities and updated conversations.
 
 use alloc::{
-    boxed::Box,
     collections::{BTreeMap, BTreeSet},
+    string::ToString as _,
     vec::Vec,
 };
 
@@ -11,21 +11,23 @@ use proto::{
     store::RESTORED_AT_KEY,
     time::LogTime,
 };
+use proto_chat::{self as pb, change::Value};
 
 use super::{Reader, account, conversation, relation, thread::VisibleThreads};
 use crate::{
+    ChatRows,
     key::{self, table},
     model::{
-        Answer, Entity, UserConversation,
+        Entity, UserConversation,
         conversation::ChangeHead,
         limit::{CONVERSATIONS_MAX, FRIENDS_MAX, PAGE_MAX},
-        query::{HeadCursor, SyncAnswer, SyncFrom, Value},
+        query::{HeadCursor, SyncFrom},
     },
     scan::Scan,
-    tx,
+    to_wire, tx,
 };
 
-pub(super) fn answer(reader: &Reader<'_>, from: &SyncFrom) -> Result<Answer, Reject> {
+pub(super) fn respond(reader: &Reader<'_>, from: &SyncFrom) -> Result<pb::Synced, Reject> {
     reader.only(&from.user)?;
 
     // After a restore, sequence numbers that the device knows are given to other messages. After a
@@ -33,16 +35,16 @@ pub(super) fn answer(reader: &Reader<'_>, from: &SyncFrom) -> Result<Answer, Rej
     let epoch = epoch(reader);
     let is_of_lost_history = from.heads.epoch != epoch && from.heads != HeadCursor::default();
 
-    let mut answer = SyncAnswer::default();
-    if from.from_now || is_of_lost_history {
-        answer = present(reader, from);
+    let mut answer = pb::Synced::default();
+    let known = if from.from_now || is_of_lost_history {
+        present(reader, from, &mut answer)
     } else {
         let limit = from.limit.clamp(1, PAGE_MAX);
         changes(reader, from, limit, &mut answer);
-        heads(reader, from, limit, &mut answer);
-    }
-    answer.next_heads.epoch = epoch;
-    Ok(Answer::Sync(Box::new(answer)))
+        heads(reader, from, limit, &mut answer)
+    };
+    answer.heads = HeadCursor { epoch, ..known }.to_string();
+    Ok(answer)
 }
 
 fn epoch(reader: &Reader<'_>) -> u64 {
@@ -51,18 +53,18 @@ fn epoch(reader: &Reader<'_>) -> u64 {
 }
 
 /// Things that changed after the last change the device knows.
-fn changes(reader: &Reader<'_>, from: &SyncFrom, limit: usize, answer: &mut SyncAnswer) {
+fn changes(reader: &Reader<'_>, from: &SyncFrom, limit: usize, answer: &mut pb::Synced) {
     let user = &from.user;
     let log: ChangeHead = reader.read(&key::change_head(user)).unwrap_or_default();
     // Before the floor something may be missing; beyond the head is a log that is not this one.
     if (from.after < log.floor && from.after > UserSeq(0)) || from.after > log.head {
         answer.reset = true;
-        answer.next = log.head;
+        answer.user_seq = log.head.0;
         return;
     }
     // Most syncs end here, and are spared a search in every segment of the store.
     if from.after == log.head {
-        answer.next = log.head;
+        answer.user_seq = log.head.0;
         return;
     }
 
@@ -70,13 +72,8 @@ fn changes(reader: &Reader<'_>, from: &SyncFrom, limit: usize, answer: &mut Sync
     let scan = Scan::new(reader.view, prefix).at_least(from.after.next().0);
     let page = scan.page::<UserSeq, Entity>(limit, |rest| rest.number().map(UserSeq));
     answer.more |= page.more;
-    let last = page.rows.last().map(|(seq, _)| *seq);
-    answer.next = if page.more { last.unwrap_or(log.head) } else { log.head };
-    let with_value = |(seq, entity): (UserSeq, Entity)| {
-        let value = value(reader, user, &entity);
-        (seq, entity, value)
-    };
-    answer.changes = page.rows.into_iter().map(with_value).collect();
+    answer.user_seq = page.rows.last().filter(|_| page.more).map_or(log.head, |(seq, _)| *seq).0;
+    answer.changes = page.rows.iter().map(|(seq, what)| change(reader, user, *seq, what)).collect();
 }
 
 /// What the cursor `heads` passes over. A profile stands under the id of the private conversation
@@ -154,76 +151,85 @@ fn profile_changes(
     others.into_iter().filter_map(change).collect()
 }
 
-/// One page of the conversations and profiles that moved.
-fn heads(reader: &Reader<'_>, from: &SyncFrom, limit: usize, answer: &mut SyncAnswer) {
+/// Adds one page of the conversations and profiles that moved, and returns the position after it.
+fn heads(
+    reader: &Reader<'_>,
+    from: &SyncFrom,
+    limit: usize,
+    answer: &mut pb::Synced,
+) -> HeadCursor {
     let moved = moved(reader, from);
     let more = moved.len() > limit;
     answer.more |= more;
-    answer.next_heads.at = from.heads.at;
+    let mut known = HeadCursor { at: from.heads.at, ..HeadCursor::default() };
 
     for ((at, id), moved) in moved.into_iter().take(limit) {
         if moved.conversation {
-            answer.heads.extend(conversation::view(reader, &from.user, &id));
+            answer.conversations.extend(conversation::view(reader, &from.user, &id));
         }
         if let Some(peer) =
             id.pair().and_then(|pair| pair.other(&from.user)).filter(|_| moved.profile)
         {
             let as_user = Reader { viewer: Some(&from.user), ..*reader };
-            answer.profiles.extend(account::shown(&as_user, peer));
+            answer.profiles.extend(account::profile(&as_user, peer));
         }
         // On the last page all are known; others that move within the same millisecond are returned
         // next time, these perhaps once more.
-        answer.next_heads.at = at;
-        answer.next_heads.after = more.then_some(id);
+        known.at = at;
+        known.after = more.then_some(id);
     }
+    known
 }
 
 /// The position from which a device misses nothing that is applied later. It is taken from the
 /// rows, since this node's clock may be ahead of the entries that it has yet to apply.
-fn present(reader: &Reader<'_>, from: &SyncFrom) -> SyncAnswer {
+fn present(reader: &Reader<'_>, from: &SyncFrom, answer: &mut pb::Synced) -> HeadCursor {
     let log: ChangeHead = reader.read(&key::change_head(&from.user)).unwrap_or_default();
     let from_start = SyncFrom { heads: HeadCursor::default(), ..from.clone() };
     let at = moved(reader, &from_start).pop_last().map(|((at, _), _)| at).unwrap_or_default();
-    let next_heads = HeadCursor { at, ..HeadCursor::default() };
-    SyncAnswer { reset: true, next: log.head, next_heads, ..SyncAnswer::default() }
+    answer.reset = true;
+    answer.user_seq = log.head.0;
+    HeadCursor { at, ..HeadCursor::default() }
 }
 
-/// The present value of a thing.
-fn value(reader: &Reader<'_>, user: &UserId, entity: &Entity) -> Value {
-    let found = match entity {
-        Entity::Account => reader.read(&key::account(user)).map(Box::new).map(Value::Account),
-        Entity::Profile => reader.read(&key::profile(user)).map(Box::new).map(Value::Profile),
-        Entity::Device(device) => account::devices(reader, user)
-            .into_iter()
-            .find(|info| info.device == *device)
-            .map(|info| Value::Device(Box::new(info))),
-        Entity::Friend(peer) => reader.read(&key::friend(user, peer)).map(|mut friend| {
-            relation::hide_gone(&mut friend, &relation::friend_groups(reader, user));
-            Value::Friend(Box::new(friend))
-        }),
-        Entity::RequestIn(peer) => {
-            reader.read(&key::request_in(user, peer)).map(Box::new).map(Value::Request)
+/// A thing that changed, as it is now.
+fn change(reader: &Reader<'_>, user: &UserId, user_seq: UserSeq, what: &Entity) -> pb::Change {
+    let value = value(reader, user, what);
+    let exists = match what {
+        Entity::Block(peer) => reader.has_blocked(user, peer),
+        Entity::Following(peer) => reader.read(&key::following(user, peer)).is_some(),
+        Entity::Hidden(id, seq) => reader.read(&key::hidden(user, id, *seq)).is_some(),
+        Entity::Scheduled => true,
+        _ => value.is_some(),
+    };
+    let (entity, id, seq) = to_wire::entity(what);
+    pb::Change { user_seq: user_seq.0, entity: entity.into(), id, seq, gone: !exists, value }
+}
+
+/// The present value of a thing; `None` if it is gone, or if its entity says all.
+fn value(reader: &Reader<'_>, user: &UserId, what: &Entity) -> Option<Value> {
+    let request = |peer, row| Some(to_wire::friend_request(peer, &reader.read(&row)?));
+    Some(match what {
+        Entity::Account => Value::Account(to_wire::account("", &reader.read(&key::account(user))?)),
+        Entity::Profile => Value::Profile(to_wire::profile("", &reader.read(&key::profile(user))?)),
+        Entity::Device(id) => {
+            Value::Device(to_wire::device(id, &ChatRows(reader.view).login(user, id)?))
         }
-        Entity::RequestOut(peer) => {
-            reader.read(&key::request_out(user, peer)).map(Box::new).map(Value::Request)
-        }
+        Entity::Friend(peer) => Value::Friend(relation::friend(reader, user, peer)?),
+        Entity::RequestIn(peer) => Value::Request(request(peer, key::request_in(user, peer))?),
+        Entity::RequestOut(peer) => Value::Request(request(peer, key::request_out(user, peer))?),
         Entity::FriendGroups => {
-            Some(Value::FriendGroups(Box::new(relation::friend_groups(reader, user))))
+            Value::FriendGroups(to_wire::friend_groups(&relation::friend_groups(reader, user)))
         }
-        Entity::Block(peer) => reader.read(&key::block(user, peer)).map(Value::Block),
-        Entity::Following(peer) => reader.read(&key::following(user, peer)).map(Value::Follow),
-        Entity::Conversation(id) => {
-            conversation::view(reader, user, id).map(Box::new).map(Value::Conversation)
-        }
-        Entity::Hidden(id, seq) => reader.read(&key::hidden(user, id, *seq)).map(|()| Value::There),
+        Entity::Conversation(id) => Value::Conversation(conversation::view(reader, user, id)?),
         Entity::JoinRequest(group) => {
-            reader.read(&key::join_request(group, user)).map(Box::new).map(Value::JoinRequest)
+            Value::Join(to_wire::join_request(None, &reader.read(&key::join_request(group, user))?))
         }
         Entity::Thread(id, root) => {
-            let thread = VisibleThreads::read(reader, user, id).and_then(|all| all.view(*root));
-            thread.ok().map(Box::new).map(Value::Thread)
+            Value::Thread(VisibleThreads::read(reader, user, id).ok()?.view(*root).ok()?)
         }
-        Entity::Scheduled => Some(Value::There),
-    };
-    found.unwrap_or(Value::Gone)
+        Entity::Block(_) | Entity::Following(_) | Entity::Hidden(..) | Entity::Scheduled => {
+            return None;
+        }
+    })
 }

@@ -1,12 +1,13 @@
 //! Thread queries: one thread, lists of them, and unread replies.
 
-use alloc::{boxed::Box, collections::BTreeMap, vec::Vec};
+use alloc::{collections::BTreeMap, vec::Vec};
 use core::cell::RefCell;
 
 use proto::{
     im::{ConversationId, Reject, Sequence, UserId},
     store::Direction,
 };
+use proto_chat as pb;
 
 use super::{
     Reader,
@@ -18,27 +19,26 @@ use crate::{
     conversation::first_visible,
     key::{self, Rest, table},
     model::{
-        Answer, Body, QueryKind,
+        Body, QueryKind, Response,
         limit::{PAGE_MAX, THREAD_CURSORS_MAX},
-        query::{Page, PageOf},
-        thread::{ThreadListCursor, ThreadSummary, ThreadView},
+        query::PageOf,
+        thread::{ThreadListCursor, ThreadSummary},
     },
     own_unread::OwnUnread,
     scan::Scan,
     thread::{self, Thread},
     thread_cursor::{self, ThreadCursor},
-    tx,
+    to_wire, tx,
 };
 
 /// Most unread replies of a conversation that are searched for mentions, the newest threads first.
 const REPLIES_SEARCHED_MAX: usize = 2_000;
 
-pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Reject> {
+pub(super) fn respond(reader: &Reader<'_>, ask: &QueryKind) -> Result<Response, Reject> {
     match ask {
         QueryKind::Thread(user, conversation, root) => {
             reader.only(user)?;
-            let thread = VisibleThreads::read(reader, user, conversation)?.view(*root)?;
-            Ok(Answer::Thread(Box::new(thread)))
+            VisibleThreads::read(reader, user, conversation)?.view(*root).map(Response::Thread)
         }
         QueryKind::Threads(user, conversation, page) => {
             reader.only(user)?;
@@ -49,7 +49,9 @@ pub(super) fn answer(reader: &Reader<'_>, ask: &QueryKind) -> Result<Answer, Rej
             };
             let more = rows.len() > limit;
             rows.truncate(limit);
-            Ok(Answer::Threads(Page { rows, more }))
+            let next = to_wire::or_empty(rows.last().filter(|_| more).map(|(place, _)| place));
+            let threads = rows.into_iter().map(|(_, thread)| thread).collect();
+            Ok(Response::Threads(pb::Threads { threads, next }))
         }
         _ => Err(Reject::NotPermitted),
     }
@@ -61,7 +63,7 @@ fn followed(
     user: &UserId,
     page: &PageOf<ThreadListCursor>,
     limit: usize,
-) -> Vec<(ThreadListCursor, ThreadView)> {
+) -> Vec<(ThreadListCursor, pb::Thread)> {
     let prefix = key::of_user(table::THREAD_CURSOR, user);
     let thread = |rest: &mut Rest<'_>| rest.conversation().zip(rest.sequence());
     let cursors: Vec<(_, ThreadCursor)> =
@@ -143,7 +145,7 @@ impl<'a> VisibleThreads<'a> {
     }
 
     /// The thread of a message, which need not have replies yet.
-    pub(super) fn view(&self, root: Sequence) -> Result<ThreadView, Reject> {
+    pub(super) fn view(&self, root: Sequence) -> Result<pb::Thread, Reject> {
         let Self { reader, user, conversation, first, .. } = *self;
         let thread = reader.read(&key::thread(conversation, root));
         let message = reader.read(&key::message(conversation, root));
@@ -162,27 +164,27 @@ impl<'a> VisibleThreads<'a> {
         };
 
         let is_hidden = reader.read(&key::hidden(user, conversation, root)).is_some();
-        let mut message = message.filter(|_| root >= first && !is_hidden).map(Box::new);
-        if let Some(message) = &mut message {
-            details::add(reader.view, Some(user), conversation, message);
-        }
+        let message = message.filter(|_| root >= first && !is_hidden);
         let peer = conversation.pair().and_then(|pair| pair.other(user));
         let peer = peer.filter(|peer| reader.shows_activity(peer, user));
         let read_by = |peer| thread_cursor::read_up_to(reader.view, peer, conversation, root);
-        Ok(ThreadView {
-            peer_read: peer.map_or(Sequence(0), read_by),
-            conversation: conversation.clone(),
-            root,
-            message,
-            unread: self.unread(root, &thread, read),
-            summary: thread.summary.and_then(|whole| self.shown_summary(root, whole)),
-            read,
+        let unread = self.unread(root, &thread, read);
+        let summary = thread.summary.and_then(|whole| self.shown_summary(root, whole));
+        Ok(pb::Thread {
+            conversation: conversation.into(),
+            root: root.0,
+            message: message
+                .map(|root| details::shown(reader.view, Some(user), conversation, root)),
+            summary: summary.as_ref().map(to_wire::thread_summary),
+            read: read.0,
+            unread,
+            peer_read: peer.map_or(Sequence(0), read_by).0,
             following,
         })
     }
 
     /// The thread as a list shows it; `None` if the user sees none of its replies.
-    fn listed(&self, root: Sequence) -> Option<ThreadView> {
+    fn listed(&self, root: Sequence) -> Option<pb::Thread> {
         self.view(root).ok().filter(|thread| thread.summary.is_some())
     }
 
@@ -225,7 +227,7 @@ impl<'a> VisibleThreads<'a> {
         &self,
         page: &PageOf<ThreadListCursor>,
         limit: usize,
-    ) -> Vec<(ThreadListCursor, ThreadView)> {
+    ) -> Vec<(ThreadListCursor, pb::Thread)> {
         let mut before = page.after.as_ref().map_or(Sequence(u64::MAX), |after| after.last_seq);
         let prefix = key::of_conversation(table::THREAD_ORDER, self.conversation);
         let with_place = |(_, root): (Sequence, Sequence)| {

@@ -4,7 +4,6 @@ use alloc::{
     boxed::Box,
     format,
     string::{String, ToString as _},
-    vec,
     vec::Vec,
 };
 
@@ -22,13 +21,9 @@ use super::{
     Reason, Report, ReportedMessage, Subject, UserComplaint, forms, group_queue, rows,
 };
 use crate::{
-    callbacks,
-    callbacks::Kind,
+    callbacks::{self, Kind},
     files::evidence,
-    model::{
-        Answer, Body, Content, Message, Query, QueryKind,
-        message::{Edit, RemovalReason},
-    },
+    model::{Answer, Body, Content, Message, Query, QueryKind, message::RemovalReason},
 };
 
 pub(super) fn report_message(
@@ -38,7 +33,11 @@ pub(super) fn report_message(
     check_size("comment", complaint.comment.len(), COMMENT_BYTES_MAX)?;
     let (sender, message) = read_message(tx, &complaint)?;
     let keeps_all = tx.level.has(Rule::ReportEvidence);
-    let edits = if keeps_all { read_edits(tx, &complaint)? } else { Vec::new() };
+    let edits = if keeps_all {
+        crate::ChatRows(tx).edits(&complaint.conversation, complaint.seq)?
+    } else {
+        Vec::new()
+    };
 
     let Complaint { reporter, conversation, seq, reason, comment } = complaint;
     let copy = ReportedMessage {
@@ -77,14 +76,13 @@ pub(super) fn report_user(
     }
     check_reporter(tx, &reporter)?;
 
-    let kind = QueryKind::Profiles([accused.clone()].into());
-    let query = Query { viewer: Some(reporter.clone()), kind };
-    let shown = match crate::query(tx, tx.at, &query)? {
-        Answer::Profiles(shown) => shown,
-        _ => vec![],
-    };
-    let view = shown.into_iter().find(|view| view.state != AccountState::Deleted);
-    let profile = view.ok_or_else(|| Reject::AccountNotFound { user: accused.clone() })?.profile;
+    if crate::ChatRows(tx)
+        .account(&accused)
+        .is_none_or(|account| account.state == AccountState::Deleted)
+    {
+        return Err(Reject::AccountNotFound { user: accused }.into());
+    }
+    let profile = crate::query::account::shown_profile(tx, Some(&reporter), &accused);
 
     let subject = Subject::Profile(Box::new(profile.clone()));
     let mut report = new_report(tx, reporter, accused, reason, comment, subject);
@@ -131,14 +129,6 @@ fn read_message(tx: &Transaction<'_>, complaint: &Complaint) -> Result<(UserId, 
 
     let sender = message.sender.clone().filter(|sender| *sender != complaint.reporter);
     Ok((sender.ok_or(Reject::NotPermitted)?, *message))
-}
-
-fn read_edits(tx: &Transaction<'_>, complaint: &Complaint) -> Result<Vec<Edit>, Reject> {
-    let kind = QueryKind::Edits(complaint.conversation.clone(), complaint.seq);
-    match crate::query(tx, tx.at, &Query { viewer: None, kind })? {
-        Answer::Edits(edits) => Ok(edits),
-        _ => Err(Reject::MessageNotFound { seq: complaint.seq }),
-    }
 }
 
 fn new_report(

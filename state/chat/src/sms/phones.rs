@@ -17,11 +17,7 @@ use super::{
     messages,
     rows::{self, Number, table},
 };
-use crate::{
-    ChatRows,
-    model::{Answer, Query, QueryKind},
-    oidc_bindings,
-};
+use crate::{ChatRows, oidc_bindings};
 
 /// Most messages that are erased with an account: more than its limits admit while they are kept.
 const ERASED_MAX: usize = 1_000;
@@ -239,9 +235,8 @@ fn verify(
 }
 
 fn check_account(tx: &Transaction<'_>, user: &UserId) -> Result<(), NodeError> {
-    let query = Query { viewer: None, kind: QueryKind::Account(user.clone()) };
-    match crate::query(tx, tx.at, &query)? {
-        Answer::Account(account) if account.state != AccountState::Deleted => Ok(()),
+    match ChatRows(tx).account(user) {
+        Some(account) if account.state != AccountState::Deleted => Ok(()),
         _ => Err(Reject::AccountNotFound { user: user.clone() }.into()),
     }
 }

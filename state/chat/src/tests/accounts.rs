@@ -13,10 +13,11 @@ use proto::{
     },
     time::LogTime,
 };
+use proto_chat as pb;
 
 use super::make::{BACKEND, World, by, create, key, user};
 use crate::model::{
-    Actor, Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, Entity, QueryKind,
+    Actor, Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, Entity, QueryKind, Response,
     command::{AccountAction, Keep, Login, ProfileChange},
     event::{ImportResult, SessionEnd},
     limit::{IMPORT_MAX, SESSIONS_MAX},
@@ -52,9 +53,10 @@ fn refresh(presented: u8, next: u8) -> AccountAction {
 }
 
 fn sessions(world: &World) -> Vec<u64> {
-    match world.ask(Some("ada"), QueryKind::Devices(user("ada"))) {
-        Ok(Answer::Devices(devices)) => {
-            let mut sessions: Vec<u64> = devices.iter().map(|info| info.session.0).collect();
+    match world.respond(Some("ada"), QueryKind::Devices(user("ada"))) {
+        Ok(Response::Devices(devices)) => {
+            let number = |login: &pb::Device| u64::from_str_radix(&login.session[3..], 16).unwrap();
+            let mut sessions: Vec<u64> = devices.devices.iter().map(number).collect();
             sessions.sort_unstable();
             sessions
         }
@@ -240,12 +242,13 @@ fn a_profile_shows_each_what_it_may_see() {
     for (viewer, fields, birthday) in
         [(Some("ada"), 3, true), (Some("bob"), 2, true), (Some("cyd"), 1, false), (None, 3, true)]
     {
-        let Ok(Answer::Profiles(found)) = world.ask(viewer, QueryKind::Profiles(vec![user("ada")]))
+        let Ok(Response::Profiles(found)) =
+            world.respond(viewer, QueryKind::Profiles(vec![user("ada")]))
         else {
             panic!("no profile");
         };
-        assert_eq!(found[0].profile.custom.len(), fields, "{viewer:?}");
-        assert_eq!(found[0].profile.birthday != 0, birthday, "{viewer:?}");
+        assert_eq!(found.profiles[0].custom.len(), fields, "{viewer:?}");
+        assert_eq!(found.profiles[0].birthday != 0, birthday, "{viewer:?}");
     }
 }
 
@@ -257,12 +260,12 @@ fn a_deleted_account_leaves_nothing_behind_with_others() {
     world.account("ada", AccountAction::Delete).unwrap();
     world.keep_house();
     let page = crate::model::query::PageOf { after: None, limit: 10 };
-    let Ok(Answer::Friends(friends)) =
-        world.ask(Some("bob"), QueryKind::Friends(user("bob"), page))
+    let Ok(Response::Friends(friends)) =
+        world.respond(Some("bob"), QueryKind::Friends(user("bob"), page))
     else {
         panic!("no friends");
     };
-    assert!(friends.rows.is_empty());
+    assert!(friends.friends.is_empty());
     let gone = |event: &ChatEvent| {
         matches!(event, ChatEvent::Changed { user: who, entity: Entity::Friend(peer), .. }
             if *who == user("bob") && *peer == user("ada"))

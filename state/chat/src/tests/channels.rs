@@ -12,17 +12,17 @@ use proto::{
     store::Batch,
     time::LogTime,
 };
+use proto_chat as pb;
 
 use super::make::{BACKEND, World, create, group, key, new_group, of_group, text, user, users};
 use crate::{
     ChatRows, check_invariants,
     model::{
-        Actor, Answer, ChatAction, ChatCommand, ChatReply, GroupKind, MessageOptions, QueryKind,
+        Actor, ChatAction, ChatCommand, ChatReply, GroupKind, MessageOptions, QueryKind, Response,
         command::{AccountAction, GroupAction, GroupRulesChange, NewChannel, Send},
         event::ImportResult,
         group::GroupInfo,
         limit::{CHANNELS_MAX, GROUPS_MAX},
-        query::GroupView,
     },
 };
 
@@ -93,9 +93,9 @@ pub(super) fn members(world: &World, id: &str) -> String {
     rows.members(&of_group(id), None, 1_000).into_iter().map(marked).collect::<Vec<_>>().join(" ")
 }
 
-fn listed(world: &World, viewer: &str) -> Vec<GroupView> {
-    match world.ask(Some(viewer), QueryKind::Channels(group("town"))) {
-        Ok(Answer::Channels(channels)) => channels,
+fn listed(world: &World, viewer: &str) -> Vec<pb::Group> {
+    match world.respond(Some(viewer), QueryKind::Channels(group("town"))) {
+        Ok(Response::Groups(channels)) => channels.groups,
         other => panic!("{other:?}"),
     }
 }
@@ -213,7 +213,7 @@ fn a_channel_refuses_what_its_community_decides_and_hides_from_outsiders() {
         assert_eq!(world.ask(Some(viewer), QueryKind::Group(group(id))), hidden);
     }
     let ids =
-        |viewer| listed(&world, viewer).into_iter().map(|view| view.group).collect::<Vec<_>>();
+        |viewer| listed(&world, viewer).into_iter().map(|view| group(&view.id)).collect::<Vec<_>>();
     assert_eq!(ids("cyd"), [group("news"), group("back")]);
     assert_eq!(ids("dan"), [group("news")]);
     world.on_group("cyd", "back", GroupAction::Leave).unwrap();
@@ -363,9 +363,8 @@ fn housekeeping_counts_the_channels_that_a_deleted_account_leaves() {
 
 #[test]
 fn many_members_come_in_by_housekeeping_and_leave_at_once() {
-    let sizes = |world: &World| {
-        listed(world, "ada").iter().map(|view| view.head.members).collect::<Vec<_>>()
-    };
+    let sizes =
+        |world: &World| listed(world, "ada").iter().map(|view| view.members).collect::<Vec<_>>();
     let mut world = town();
     close_history(&mut world);
     world.say("ada", &of_group("news"), "early").unwrap();

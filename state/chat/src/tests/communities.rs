@@ -3,16 +3,17 @@
 use alloc::{boxed::Box, string::String, vec, vec::Vec};
 
 use proto::{
-    im::{GroupId, Reject, Role, UserSeq},
+    im::{ConversationId, GroupId, Reject, UserSeq},
     time::LogTime,
 };
+use proto_chat as pb;
 
 use super::{
     channels::{members, town},
     make::{BACKEND, START, World, group, key, new_group, of_group, user, users},
 };
 use crate::model::{
-    Answer, ChatAction, ChatReply, GroupKind, QueryKind,
+    ChatAction, ChatReply, GroupKind, QueryKind, Response,
     command::{
         ConversationAction, ExtraRules, GroupAction, GroupChange, NewChannel, OldChannel,
         SettingsChange,
@@ -41,14 +42,14 @@ fn discover(world: &World, viewer: &str, words: &str) -> Vec<String> {
     };
     let mut pages = Vec::new();
     loop {
-        let answer = world.ask(Some(viewer), QueryKind::Communities(Box::new(search.clone())));
-        let Ok(Answer::Communities(found)) = answer else { panic!("{answer:?}") };
-        let ids: Vec<&str> = found.rows.iter().map(|view| view.group.as_str()).collect();
+        let answer = world.respond(Some(viewer), QueryKind::Communities(Box::new(search.clone())));
+        let Ok(Response::Groups(found)) = answer else { panic!("{answer:?}") };
+        let ids: Vec<&str> = found.groups.iter().map(|view| view.id.as_str()).collect();
         pages.push(ids.join(" "));
-        if found.next.is_none() {
+        if found.next.is_empty() {
             return pages;
         }
-        search.page.after = found.next;
+        search.page.after = Some(group(&found.next));
     }
 }
 
@@ -69,17 +70,22 @@ fn a_channel_names_its_community_and_a_rename_reaches_devices_by_their_sync() {
 
     world.later(1);
     world.on_group("ada", "town", rename("Town")).unwrap();
-    let news = world.sync(SyncFrom { after: known.next, heads: known.next_heads, ..from_start });
-    let named: Vec<_> = news.heads.into_iter().map(|view| view.community).collect();
-    assert_eq!(named, [Some((group("town"), "Town".into())), None]);
+    let news = world.sync(SyncFrom {
+        after: UserSeq(known.user_seq),
+        heads: known.heads.parse().unwrap(),
+        ..from_start
+    });
+    let named: Vec<_> =
+        news.conversations.iter().map(|view| (&*view.community, &*view.community_title)).collect();
+    assert_eq!(named, [("town", "Town"), ("", "")]);
 }
 
 #[test]
 fn a_channel_is_left_out_of_the_badge_while_it_or_its_community_is_muted() {
     let mut world = town();
     world.say("ada", &of_group("news"), "hello").unwrap();
-    let badge = |world: &World| match world.ask(None, QueryKind::Unread(user("dan"))) {
-        Ok(Answer::Unread(total)) => (total.messages, total.badge),
+    let badge = |world: &World| match world.respond(None, QueryKind::Unread(user("dan"))) {
+        Ok(Response::Unread(total)) => (total.messages, total.badge),
         other => panic!("{other:?}"),
     };
 
@@ -117,10 +123,16 @@ fn a_search_of_a_community_covers_the_channels_that_the_user_is_in() {
             after: None,
             limit: 10,
         };
-        let Answer::Found(found) = world.ask(Some(id), QueryKind::Search(Box::new(search)))? else {
+        let Response::Found(found) =
+            world.respond(Some(id), QueryKind::Search(Box::new(search)))?
+        else {
             panic!("no results");
         };
-        Ok(found.messages.into_iter().map(|(conversation, _)| conversation).collect::<Vec<_>>())
+        Ok(found
+            .messages
+            .iter()
+            .map(|one| one.conversation.parse().unwrap())
+            .collect::<Vec<ConversationId>>())
     };
     assert_eq!(find("cyd"), Ok(["back", "news", "town"].map(of_group).to_vec()));
     assert_eq!(find("dan"), Ok(["news", "town"].map(of_group).to_vec()));
@@ -220,5 +232,5 @@ fn imported_channels_have_their_dates_and_the_roles_of_their_community() {
     );
 
     let view = world.view("bob", &of_group("closed"));
-    assert_eq!((view.active_at, view.member.role), (created_at, Role::Admin));
+    assert_eq!((view.active_at, view.role()), (created_at.0, pb::Role::Admin));
 }

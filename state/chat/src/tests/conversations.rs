@@ -3,17 +3,18 @@
 use alloc::{boxed::Box, vec::Vec};
 
 use proto::{
-    im::{Reject, Sequence},
+    im::{ConversationId, Reject, Sequence},
     store::Direction,
     time::LogTime,
 };
+use proto_chat as pb;
 
 use super::make::{World, between, new_group, of_group, text, user, users};
 use crate::model::{
-    Answer, GroupKind, MessageOptions, QueryKind,
+    GroupKind, MessageOptions, QueryKind, Response,
     command::{ConversationAction, GroupAction, MessageAction, SettingsChange},
     message::RemovalReason,
-    query::{ListCursor, PageOf, UnreadTotal},
+    query::{ListCursor, PageOf},
 };
 
 fn pin(world: &mut World, id: &str, peer: &str) {
@@ -22,21 +23,25 @@ fn pin(world: &mut World, id: &str, peer: &str) {
     world.on_conversation(id, &between(id, peer), action).unwrap();
 }
 
-fn list(world: &World, id: &str) -> Vec<ListCursor> {
-    let (mut places, mut after) = (Vec::new(), None);
-    loop {
-        let page = PageOf { after, limit: 2 };
-        let Ok(Answer::Conversations(page)) =
-            world.ask(Some(id), QueryKind::Conversations(user(id), page))
-        else {
-            panic!("no list");
-        };
-        places.extend(page.rows.into_iter().map(|(place, _)| place));
-        if !page.more {
-            return places;
-        }
-        after = places.last().cloned();
+/// A page of two conversations, and the cursor after it.
+fn page(
+    world: &World,
+    id: &str,
+    after: Option<ListCursor>,
+) -> (Vec<ConversationId>, Option<ListCursor>) {
+    let ask = QueryKind::Conversations(user(id), PageOf { after, limit: 2 });
+    let Ok(Response::Conversations(page)) = world.respond(Some(id), ask) else { panic!("no list") };
+    (page.conversations.iter().map(|one| one.id.parse().unwrap()).collect(), page.next.parse().ok())
+}
+
+fn list(world: &World, id: &str) -> Vec<ConversationId> {
+    let (mut all, mut after) = page(world, id, None);
+    while after.is_some() {
+        let (more, next) = page(world, id, after);
+        all.extend(more);
+        after = next;
     }
+    all
 }
 
 #[test]
@@ -102,18 +107,19 @@ fn a_newcomer_to_an_open_history_is_in_no_receipt_of_earlier_messages() {
     world.read("cyd", &talk, 8);
     assert_eq!(world.history(Some("cyd"), &talk).len(), 9);
 
-    let readers = |seq| match world.ask(None, QueryKind::Receipts(talk.clone(), Sequence(seq))) {
-        Ok(Answer::Receipts(receipts)) => (receipts.read, receipts.unread),
+    let readers = |seq| match world.respond(None, QueryKind::Receipts(talk.clone(), Sequence(seq)))
+    {
+        Ok(Response::Receipts(receipts)) => (receipts.read.join(" "), receipts.unread.join(" ")),
         other => panic!("{other:?}"),
     };
-    assert_eq!(readers(5), (users(["bob"]), users([])));
-    assert_eq!(readers(6), (users(["bob", "cyd"]), users([])));
-    assert_eq!(readers(9), (users(["bob"]), users(["cyd"])));
+    assert_eq!(readers(5), ("bob".into(), "".into()));
+    assert_eq!(readers(6), ("bob cyd".into(), "".into()));
+    assert_eq!(readers(9), ("bob".into(), "cyd".into()));
 
     let all = QueryKind::Cursors(talk.clone(), PageOf { after: None, limit: 10 });
-    let Ok(Answer::Cursors(cursors)) = world.ask(None, all) else { panic!("no cursors") };
-    let firsts: Vec<u64> = cursors.rows.iter().map(|(_, cursor)| cursor.visible_from.0).collect();
-    assert_eq!(firsts, [1, 1, 6]);
+    let Ok(Response::Cursors(cursors)) = world.respond(None, all) else { panic!("no cursors") };
+    let firsts: Vec<u64> = cursors.cursors.iter().map(|cursor| cursor.visible_from).collect();
+    assert_eq!(firsts, [0, 0, 6]);
 }
 
 #[test]
@@ -126,18 +132,18 @@ fn receipts_come_from_cursors() {
     world.read("bob", &talk, 1);
     let delivered = ConversationAction::Delivered { seq: Sequence(1) };
     world.on_conversation("cyd", &talk, delivered).unwrap();
-    let Ok(Answer::Receipts(receipts)) =
-        world.ask(Some("ada"), QueryKind::Receipts(talk.clone(), Sequence(1)))
+    let Ok(Response::Receipts(receipts)) =
+        world.respond(Some("ada"), QueryKind::Receipts(talk.clone(), Sequence(1)))
     else {
         panic!("no receipts");
     };
-    assert_eq!(receipts.read, users(["bob"]));
-    assert_eq!(receipts.delivered, users(["cyd"]));
-    assert_eq!(receipts.unread, users(["dan"]));
+    assert_eq!(receipts.read, ["bob"]);
+    assert_eq!(receipts.delivered, ["cyd"]);
+    assert_eq!(receipts.unread, ["dan"]);
     let private = between("ada", "bob");
     world.say("ada", &private, "x").unwrap();
     world.read("bob", &private, 1);
-    assert_eq!(world.view("ada", &private).peer.unwrap().read, Sequence(1));
+    assert_eq!(world.view("ada", &private).peer_read, 1);
 }
 
 #[test]
@@ -150,7 +156,7 @@ fn the_list_has_pinned_ones_first_then_the_latest_and_pages_meet() {
     pin(&mut world, "ada", "b2");
     world.later(1);
     world.say("b1", &between("ada", "b1"), "x").unwrap();
-    let order: Vec<_> = list(&world, "ada").into_iter().map(|place| place.conversation).collect();
+    let order = list(&world, "ada");
     assert_eq!(order, ["b2", "b1", "b5", "b4", "b3"].map(|peer| between("ada", peer)));
 }
 
@@ -208,8 +214,11 @@ fn what_can_no_longer_be_read_is_not_unread() {
     world.later(2_000);
     world.keep_house();
     assert_eq!(world.unread("bob", &talk), 2);
-    let total = UnreadTotal { messages: 2, badge: 2, conversations: 1, thread_unread: 0 };
-    assert_eq!(world.ask(Some("bob"), QueryKind::Unread(user("bob"))), Ok(Answer::Unread(total)));
+    let total = pb::Unread { messages: 2, badge: 2, conversations: 1, thread_unread: 0 };
+    assert_eq!(
+        world.respond(Some("bob"), QueryKind::Unread(user("bob"))),
+        Ok(Response::Unread(total))
+    );
     world.read("bob", &talk, 4);
     assert_eq!(world.unread("bob", &talk), 1);
 }
@@ -221,18 +230,10 @@ fn a_conversation_that_moves_up_meanwhile_comes_with_the_next_page() {
         world.later(1);
         world.say(peer, &between("ada", peer), "x").unwrap();
     }
-    let page = |world: &World, after| {
-        let ask = QueryKind::Conversations(user("ada"), PageOf { after, limit: 2 });
-        let Ok(Answer::Conversations(page)) = world.ask(Some("ada"), ask) else {
-            panic!("no list");
-        };
-        page.rows.into_iter().map(|(place, _)| place).collect::<Vec<_>>()
-    };
-    let first = page(&world, None);
+    let (_, after) = page(&world, "ada", None);
     world.later(1);
     world.say("b1", &between("ada", "b1"), "news").unwrap();
-    let second = page(&world, first.last().cloned());
-    let seen: Vec<_> = second.into_iter().map(|place| place.conversation).collect();
+    let (seen, _) = page(&world, "ada", after);
     assert_eq!(seen, ["b1", "b2"].map(|peer| between("ada", peer)));
 }
 
@@ -246,10 +247,10 @@ fn history_goes_both_ways_without_gaps() {
     let page = |from: u64, direction| {
         let (conversation, from) = (talk.clone(), Sequence(from));
         let ask = QueryKind::History { conversation, from, direction, limit: 3 };
-        match world.ask(Some("bob"), ask) {
-            Ok(Answer::History(page)) => {
-                let seqs: Vec<u64> = page.messages.iter().map(|message| message.seq.0).collect();
-                (seqs, page.next.map(|next| next.0))
+        match world.respond(Some("bob"), ask) {
+            Ok(Response::Messages(page)) => {
+                let seqs: Vec<u64> = page.messages.iter().map(|message| message.seq).collect();
+                (seqs, page.next)
             }
             other => panic!("{other:?}"),
         }
@@ -283,6 +284,9 @@ fn the_badge_leaves_muted_conversations_out() {
     let change = SettingsChange { muted_until, ..SettingsChange::default() };
     let action = ConversationAction::Update(Box::new(change));
     world.on_conversation("ada", &between("ada", "bob"), action).unwrap();
-    let total = UnreadTotal { messages: 2, badge: 1, conversations: 2, thread_unread: 0 };
-    assert_eq!(world.ask(Some("ada"), QueryKind::Unread(user("ada"))), Ok(Answer::Unread(total)));
+    let total = pb::Unread { messages: 2, badge: 1, conversations: 2, thread_unread: 0 };
+    assert_eq!(
+        world.respond(Some("ada"), QueryKind::Unread(user("ada"))),
+        Ok(Response::Unread(total))
+    );
 }

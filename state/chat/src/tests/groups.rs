@@ -11,12 +11,13 @@ use proto::{
     store::Batch,
     time::LogTime,
 };
+use proto_chat as pb;
 
 use super::make::{START, World, create, group, key, new_group, of_group, user, users};
 use crate::{
     ChatRows, apply_at_level,
     model::{
-        Actor, Answer, ChatAction, ChatEvent, ChatReply, GroupKind, QueryKind,
+        Actor, Answer, ChatAction, ChatEvent, ChatReply, GroupKind, QueryKind, Response,
         command::{AccountAction, GroupAction, GroupChange, RelationAction},
         event::RequestOutcome,
         group::{GroupRules, InviteRule, JoinRule},
@@ -54,11 +55,11 @@ fn rename(name: &str) -> GroupAction {
     GroupAction::Update(Box::new(GroupChange { name: Some(name.into()), ..GroupChange::default() }))
 }
 
-fn members(world: &World) -> BTreeMap<alloc::string::String, Role> {
+fn members(world: &World) -> BTreeMap<alloc::string::String, pb::Role> {
     let page = PageOf { after: None, limit: 100 };
-    match world.ask(None, QueryKind::Members(group("club"), page)) {
-        Ok(Answer::Members(page)) => {
-            page.rows.into_iter().map(|(id, member)| (id.as_str().into(), member.role)).collect()
+    match world.respond(None, QueryKind::Members(group("club"), page)) {
+        Ok(Response::Members(page)) => {
+            page.members.iter().map(|member| (member.user.clone(), member.role())).collect()
         }
         other => panic!("{other:?}"),
     }
@@ -251,14 +252,14 @@ fn an_owner_gives_the_group_away_before_it_leaves() {
     let stays = world.on_group("ada", "club", GroupAction::Leave);
     assert_eq!(stays, Err(Reject::OwnerStays));
     world.on_group("ada", "club", GroupAction::Transfer { to: user("bob") }).unwrap();
-    assert_eq!(members(&world)["bob"], Role::Owner);
+    assert_eq!(members(&world)["bob"], pb::Role::Owner);
     world.on_group("ada", "club", GroupAction::Leave).unwrap();
 
     let mut world = club(GroupKind::Private);
     for id in ["ada", "bob"] {
         world.on_group(id, "club", GroupAction::Leave).unwrap();
     }
-    assert_eq!(members(&world), [("cyd".into(), Role::Member)].into());
+    assert_eq!(members(&world), [("cyd".into(), pb::Role::Member)].into());
     world.on_group("cyd", "club", GroupAction::Leave).unwrap();
     let gone = world.ask(None, QueryKind::Group(group("club")));
     assert_eq!(gone, Err(Reject::GroupNotFound { group: group("club") }));
@@ -269,7 +270,10 @@ fn a_deleted_owner_is_followed_by_an_administrator() {
     let mut world = club(GroupKind::Public);
     world.account("ada", AccountAction::Delete).unwrap();
     world.keep_house();
-    assert_eq!(members(&world), [("bob".into(), Role::Owner), ("cyd".into(), Role::Member)].into());
+    assert_eq!(
+        members(&world),
+        [("bob".into(), pb::Role::Owner), ("cyd".into(), pb::Role::Member)].into()
+    );
 }
 
 /// Who owns the club once Ada is deleted.
@@ -451,8 +455,8 @@ fn strangers_see_the_endpoint_sign_only() {
     let notice = Some("secret".into());
     let change = GroupChange { notice, name: Some("n".into()), ..GroupChange::default() };
     world.on_group("ada", "club", GroupAction::Update(Box::new(change))).unwrap();
-    let seen = |id: Option<&str>| match world.ask(id, QueryKind::Group(group("club"))) {
-        Ok(Answer::Group(view)) => (view.value.info.name, view.value.info.notice.text),
+    let seen = |id: Option<&str>| match world.respond(id, QueryKind::Group(group("club"))) {
+        Ok(Response::Group(view)) => (view.name, view.notice),
         other => panic!("{other:?}"),
     };
     assert_eq!(seen(Some("cyd")), ("n".into(), "secret".into()));
@@ -478,4 +482,23 @@ fn the_mute_of_a_private_group_ends_when_its_owner_leaves() {
         world.on_group("ada", "club", GroupAction::Leave).unwrap();
         assert_eq!(world.say("cyd", &of_group("club"), "x").is_ok(), may_write);
     }
+}
+
+#[test]
+fn a_page_of_lapsed_bans_does_not_end_the_list() {
+    let mut world = club(GroupKind::Public);
+    for (id, until) in [("cyd", Some(LogTime(world.at.0 + 10))), ("dan", None)] {
+        world.on_group("ada", "club", GroupAction::Ban { user: user(id), until }).unwrap();
+    }
+    world.later(20);
+
+    let page = |after| match world
+        .respond(None, QueryKind::Bans(group("club"), PageOf { after, limit: 1 }))
+    {
+        Ok(Response::Bans(page)) => page,
+        other => panic!("{other:?}"),
+    };
+    let first = page(None);
+    assert_eq!((first.bans.len(), first.next.as_str()), (0, "cyd"));
+    assert_eq!(page(Some(user("cyd"))).bans[0].user, "dan");
 }

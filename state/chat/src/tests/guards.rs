@@ -14,8 +14,8 @@ use super::make::{World, between, by, group, new_group, of_group, text, user, us
 use crate::{
     key::table,
     model::{
-        Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, GroupKind, MessageOptions,
-        QueryKind,
+        ChatAction, ChatCommand, ChatEvent, ChatReply, GroupKind, MessageOptions, QueryKind,
+        Response,
         command::{
             AccountAction, ConversationAction, GroupAction, Guard, MessageAction, RequestKey, Seen,
             Send,
@@ -146,7 +146,7 @@ fn a_send_reads_as_far_as_its_sender_had_seen_and_is_not_unread_itself() {
 
     // Her own message lies between, and is no news to her.
     assert_eq!(ada_sends(&mut world, &talk(), None, Seen::UpTo(Sequence(3))), None);
-    assert_eq!(world.view("ada", &talk()).member.read, Sequence(5));
+    assert_eq!(world.view("ada", &talk()).read, 5);
 }
 
 #[test]
@@ -175,7 +175,7 @@ fn a_reply_reads_its_thread_as_far_as_its_sender_had_seen() {
     assert_eq!((view.unread, view.thread_unread), (1, 1));
 
     assert_eq!(ada_sends(&mut world, &talk(), root, Seen::UpTo(Sequence(4))), None);
-    let Ok(Answer::Unread(total)) = world.ask(None, QueryKind::Unread(user("bob"))) else {
+    let Ok(Response::Unread(total)) = world.respond(None, QueryKind::Unread(user("bob"))) else {
         panic!("no total")
     };
     assert_eq!((total.messages, total.thread_unread), (0, 2));
@@ -223,7 +223,7 @@ fn a_late_clearing_spares_later_messages_and_brings_none_back() {
             let known_at = world.message(&talk(), known).at;
             world.act(by("ada"), as_of(known_at, action.clone())).unwrap();
             let view = world.view("ada", &talk());
-            assert_eq!((view.first_visible, view.unread, view.listed), (Sequence(3), 1, true));
+            assert_eq!((view.first_visible, view.unread, view.listed), (3, 1, true));
         }
     }
 }
@@ -258,7 +258,7 @@ fn after_a_restore_a_request_misses_the_messages_that_got_its_numbers() {
     for action in [read, send(&mut world, &talk(), None, Seen::UpTo(reused))] {
         let mut world = world.clone();
         world.act(by("ada"), as_of(known_at, action)).unwrap();
-        assert_eq!(world.view("ada", &talk()).member.read, Sequence(2));
+        assert_eq!(world.view("ada", &talk()).read, 2);
     }
 }
 

@@ -7,15 +7,17 @@ use proto::{
     store::Batch,
     time::LogTime,
 };
+use proto_chat as pb;
 
 use super::make::{
     BACKEND, START, World, between, create, group, key, of_group, text, user, users,
 };
 use crate::{
+    ChatRows,
     message_import::SAME_TIME_MAX,
     model::{
-        Answer, Body, ChatAction, ChatEvent, ChatReply, Content, GroupKind, MessageOptions,
-        QueryKind,
+        Body, ChatAction, ChatEvent, ChatReply, Content, GroupKind, MessageOptions, QueryKind,
+        Response,
         command::{
             AccountAction, GroupAction, HistoryRow, ImportedMessage, MessageAction, MessageExtras,
             NewGroup, OldGroup,
@@ -147,7 +149,7 @@ fn a_row_that_is_too_early_gets_no_place_and_places_open_no_conversation() {
     let view = world.ask(Some("ada"), QueryKind::Conversation(user("ada"), private.clone()));
     assert_eq!(view, Err(Reject::ConversationNotFound));
     assert_eq!(import(&mut world, &private, &[row(1, "bot"), row(2, "bob")]), "?1 +2");
-    assert_eq!(world.view("ada", &private).member.read, Sequence(2));
+    assert_eq!(world.view("ada", &private).read, 2);
 }
 
 #[test]
@@ -182,7 +184,10 @@ fn edits_reactions_and_pins_come_with_their_message_or_not_at_all_and_tell_nobod
     };
     let rows = [row_with(1, "ada", None, extras)];
     assert_eq!(import(&mut world, &talk, &rows), "?1");
-    assert_eq!(world.ask(None, QueryKind::Pins(talk.clone())), Ok(Answer::Pins(vec![])));
+    assert_eq!(
+        world.respond(None, QueryKind::Pins(talk.clone())),
+        Ok(Response::Sequences(pb::Sequences::default()))
+    );
 
     world.run(&create("late")).unwrap();
     assert_eq!(import(&mut world, &talk, &rows), "+1");
@@ -191,8 +196,7 @@ fn edits_reactions_and_pins_come_with_their_message_or_not_at_all_and_tell_nobod
         (message.edited_at, message.reactions["+1"], message.pinned),
         (Some(day(2)), 2, true)
     );
-    let edits = world.ask(None, QueryKind::Edits(talk, Sequence(1)));
-    assert_eq!(edits, Ok(Answer::Edits(vec![form])));
+    assert_eq!(ChatRows(&world.rows).edits(&talk, Sequence(1)), Ok(vec![form]));
     assert!(world.events.iter().all(|event| matches!(event, ChatEvent::Changed { .. })));
 }
 
@@ -245,7 +249,7 @@ fn a_repeated_group_gets_its_missing_members_until_it_is_used() {
 
         world.run(&create("late")).unwrap();
         assert_eq!(import_club(&mut world), ImportResult::Exists);
-        assert_eq!(world.view("ada", &talk).head.members, if is_used { 2 } else { 3 });
+        assert_eq!(world.view("ada", &talk).members, if is_used { 2 } else { 3 });
         if !is_used {
             assert_eq!(texts(&world, "late", &talk), ["1"]);
         }
@@ -260,7 +264,7 @@ fn a_repeated_group_does_not_bring_back_a_member_who_left_without_a_notice() {
     world.on_group("ada", "club", remove).unwrap();
 
     assert_eq!(import_club_as(&mut world, GroupKind::Community), ImportResult::Exists);
-    assert_eq!(world.view("ada", &of_group("club")).head.members, 1);
+    assert_eq!(world.view("ada", &of_group("club")).members, 1);
 }
 
 #[test]
@@ -271,7 +275,7 @@ fn a_message_that_looks_like_an_imported_one_is_use_of_a_group() {
     world.run(&create("late")).unwrap();
 
     assert_eq!(import_club(&mut world), ImportResult::Exists);
-    assert_eq!(world.view("ada", &talk).head.members, 2);
+    assert_eq!(world.view("ada", &talk).members, 2);
 }
 
 #[test]

@@ -10,21 +10,23 @@ use proto::{
     },
     time::LogTime,
 };
+use proto_chat as pb;
 
 use super::make::{BACKEND, START, World, between, by, group, key, of_group, text, user, users};
-use crate::model::{
-    Answer, ChatAction, ChatEvent, ChatReply, Content, GroupKind, MessageOptions, QueryKind,
-    command::{
-        AccountAction, GroupAction, GroupChange, ImportedMessage, NewFriendship, NewGroup, OldGroup,
+use crate::{
+    ChatRows,
+    model::{
+        ChatAction, ChatEvent, ChatReply, Content, GroupKind, MessageOptions, QueryKind, Response,
+        command::{
+            AccountAction, GroupAction, GroupChange, ImportedMessage, NewFriendship, NewGroup,
+            OldGroup,
+        },
+        event::ImportResult::{self, Created, Exists, Refused},
+        group::GroupInfo,
+        limit::IMPORT_MAX,
+        message::Mentions,
+        query::{PageOf, Search, SearchCursor},
     },
-    event::{
-        ImportResult,
-        ImportResult::{Created, Exists, Refused},
-    },
-    group::GroupInfo,
-    limit::IMPORT_MAX,
-    message::Mentions,
-    query::{PageOf, Search, SearchCursor},
 };
 
 /// A year before the world began.
@@ -102,9 +104,11 @@ fn friends_come_with_their_remarks_and_since_when() {
     assert_eq!(outcomes, [Created, Exists, Refused(Reject::Oneself), Refused(unknown)]);
     for (one, other, remark) in [("ada", "bob", "the other"), ("bob", "ada", "the one")] {
         let ask = QueryKind::Relation { user: user(one), peer: user(other) };
-        let Ok(Answer::Relation(relation)) = world.ask(None, ask) else { panic!("no relation") };
+        let Ok(Response::Relation(relation)) = world.respond(None, ask) else {
+            panic!("no relation")
+        };
         let friend = relation.friend.unwrap();
-        assert_eq!((friend.since, friend.remark.as_str()), (LONG_AGO, remark));
+        assert_eq!((friend.since, friend.remark.as_str()), (LONG_AGO.0, remark));
     }
 }
 
@@ -193,8 +197,8 @@ fn what_is_imported_lies_behind_and_not_ahead() {
     world.keep_house();
     assert_eq!(world.history(None, &talk).len(), 1);
     assert_eq!(
-        world.ask(None, QueryKind::Mentions(user("bob"), talk)),
-        Ok(Answer::Mentions(vec![]))
+        world.respond(None, QueryKind::Mentions(user("bob"), talk)),
+        Ok(Response::Sequences(pb::Sequences::default()))
     );
 }
 
@@ -237,7 +241,7 @@ fn groups_come_with_owner_members_roles_and_time_and_say_nothing() {
         assert_eq!(outcomes, [Exists, Created, Refused(Reject::NotPermitted)], "{kind:?}");
         let talk = of_group("club");
         assert_eq!(world.history(None, &talk).len(), 0, "{kind:?}: something was said");
-        assert_eq!(world.view("bob", &talk).member.joined_at, LONG_AGO);
+        assert_eq!(ChatRows(&world.rows).member(&talk, &user("bob")).unwrap().joined_at, LONG_AGO);
         let said = messages(&talk, vec![old("ada", 1, 0, "hello"), old("dan", 2, 1, "left since")]);
         assert_eq!(bring(&mut world, said), [placed(1, false), placed(2, false)]);
         assert_eq!(world.history(Some("bob"), &talk).len(), 2);
@@ -254,7 +258,7 @@ fn a_group_says_whom_it_was_made_without() {
     let outcomes = bring(&mut world, ChatAction::ImportGroups { groups: vec![club] });
     let unknown = Reject::AccountNotFound { user: user("late") };
     assert_eq!(outcomes, [ImportResult::Without { failed: vec![(user("late"), unknown)] }]);
-    let owner = world.view("ada", &of_group("club")).member;
+    let owner = ChatRows(&world.rows).member(&of_group("club"), &user("ada")).unwrap();
     assert_eq!((owner.joined_at, owner.role), (LONG_AGO, Role::Owner));
 }
 
@@ -292,17 +296,18 @@ fn conversations_stand_in_the_order_in_which_they_were_used() {
         },
     );
     let page = PageOf { after: None, limit: 10 };
-    let Ok(Answer::Conversations(list)) =
-        world.ask(Some("ada"), QueryKind::Conversations(user("ada"), page))
+    let Ok(Response::Conversations(list)) =
+        world.respond(Some("ada"), QueryKind::Conversations(user("ada"), page))
     else {
         panic!("no list");
     };
-    let order: Vec<_> = list.rows.iter().map(|(place, _)| place.conversation.clone()).collect();
+    let order: Vec<ConversationId> =
+        list.conversations.iter().map(|one| one.id.parse().unwrap()).collect();
     let expected = ["dan", "cyd", "bob"].map(|peer| between("ada", peer));
     assert_eq!(order, [&expected[..], &[of_group("club")]].concat());
     // Both had read it where it was.
-    let peer = world.view("ada", &between("ada", "bob")).peer.unwrap();
-    assert_eq!((peer.read, world.unread("ada", &between("ada", "bob"))), (Sequence(1), 0));
+    let view = world.view("ada", &between("ada", "bob"));
+    assert_eq!((view.peer_read, view.unread), (1, 0));
 }
 
 #[test]
@@ -347,11 +352,13 @@ fn search(
             after,
             limit: 2,
         };
-        let answer = world.ask(Some(id), QueryKind::Search(Box::new(ask)));
-        let Ok(Answer::Found(found)) = answer else { panic!("{answer:?}") };
+        let answer = world.respond(Some(id), QueryKind::Search(Box::new(ask)));
+        let Ok(Response::Found(found)) = answer else { panic!("{answer:?}") };
         assert!(found.messages.len() <= 2);
-        all.extend(found.messages.iter().map(|(c, m)| (alloc::format!("{c}"), m.seq.0)));
-        after = found.next;
+        all.extend(
+            found.messages.into_iter().map(|one| (one.conversation, one.message.unwrap().seq)),
+        );
+        after = found.next.parse().ok();
         if after.is_none() {
             return all;
         }
@@ -459,18 +466,19 @@ fn a_search_looks_at_a_bounded_number_and_goes_on() {
         after,
         limit: 10,
     };
-    let Ok(Answer::Found(first)) = world.ask(Some("bob"), QueryKind::Search(Box::new(ask(None))))
+    let Ok(Response::Found(first)) =
+        world.respond(Some("bob"), QueryKind::Search(Box::new(ask(None))))
     else {
         panic!("nothing");
     };
     assert!(first.messages.is_empty());
-    let next: SearchCursor = first.next.unwrap();
+    let next: SearchCursor = first.next.parse().unwrap();
     assert!(next.before.0 > 1 && next.before.0 < number);
-    let Ok(Answer::Found(second)) =
-        world.ask(Some("bob"), QueryKind::Search(Box::new(ask(Some(next)))))
+    let Ok(Response::Found(second)) =
+        world.respond(Some("bob"), QueryKind::Search(Box::new(ask(Some(next)))))
     else {
         panic!("nothing");
     };
     assert_eq!(second.messages.len(), 1);
-    assert_eq!(second.next, None);
+    assert_eq!(second.next, "");
 }

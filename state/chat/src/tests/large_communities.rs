@@ -20,7 +20,7 @@ use crate::{
     check_invariants,
     member_index::UNINDEXED_MAX,
     model::{
-        Answer, ChatAction, ChatCommand, ChatReply, GroupKind, Query, QueryKind,
+        Answer, ChatAction, ChatCommand, ChatReply, GroupKind, Query, QueryKind, Response,
         command::{AccountAction, GroupAction, ProfileChange, RelationAction},
         limit::{COMMUNITY_MEMBERS_MAX, IMPORT_MAX},
         query::PageOf,
@@ -99,12 +99,12 @@ fn find(world: &World, id: &str, words: &str) -> (Vec<String>, usize) {
     loop {
         let kind = QueryKind::FindMembers { group: group(id), words: words.into(), page };
         let answer = crate::query(&rows, world.at, &Query { viewer: Some(user("ada")), kind });
-        let Ok(Answer::FoundMembers(matches)) = answer else { panic!("{answer:?}") };
-        found.extend(matches.rows.into_iter().map(|(user, _)| String::from(user.as_str())));
-        if matches.next.is_none() {
+        let Ok(Answer::Response(Response::Members(matches))) = answer else { panic!("{answer:?}") };
+        found.extend(matches.members.into_iter().map(|member| member.user));
+        if matches.next.is_empty() {
             return (found, rows.reads.get());
         }
-        page = PageOf { after: matches.next, limit: 20 };
+        page = PageOf { after: Some(matches.next.parse().unwrap()), limit: 20 };
     }
 }
 

@@ -11,20 +11,21 @@ use proto::{
     store::{Batch, Direction, Memory},
     time::LogTime,
 };
+use proto_chat as pb;
 
 use crate::{
     apply_at_level, check_invariants,
     model::{
         Actor, Answer, ChatAction, ChatCommand, ChatEvent, ChatReply, CommandOutput, Content,
-        GroupKind, Message, MessageOptions, Query, QueryKind,
+        GroupKind, Message, MessageOptions, Query, QueryKind, Response,
         command::{
             AccountAction, ConversationAction, GroupAction, MessageAction, NewGroup,
             RelationAction, Send,
         },
         group::GroupInfo,
-        query::{ConversationView, SyncAnswer, SyncFrom},
+        query::SyncFrom,
     },
-    query,
+    query, to_wire,
 };
 
 pub(super) const START: LogTime = LogTime(1_700_000_000_000);
@@ -230,9 +231,18 @@ impl World {
         query(&self.rows, self.at, &Query { viewer: viewer.map(user), kind })
     }
 
-    pub(super) fn view(&self, id: &str, conversation: &ConversationId) -> ConversationView {
-        match self.ask(Some(id), QueryKind::Conversation(user(id), conversation.clone())) {
-            Ok(Answer::Conversation(view)) => *view,
+    /// What a client gets.
+    pub(super) fn respond(
+        &self,
+        viewer: Option<&str>,
+        kind: QueryKind,
+    ) -> Result<Response, Reject> {
+        self.ask(viewer, kind).map(|answer| answer.into_response().unwrap())
+    }
+
+    pub(super) fn view(&self, id: &str, conversation: &ConversationId) -> pb::Conversation {
+        match self.respond(Some(id), QueryKind::Conversation(user(id), conversation.clone())) {
+            Ok(Response::Conversation(view)) => view,
             other => panic!("{other:?}"),
         }
     }
@@ -241,7 +251,7 @@ impl World {
         self.view(id, conversation).unread
     }
 
-    /// All messages visible to a viewer, ascending.
+    /// All messages visible to a viewer, ascending, in their stored form.
     pub(super) fn history(&self, id: Option<&str>, conversation: &ConversationId) -> Vec<Message> {
         let (mut all, mut from) = (Vec::new(), Some(Sequence(1)));
         while let Some(start) = from {
@@ -251,11 +261,16 @@ impl World {
                 direction: Direction::Up,
                 limit: 3,
             };
-            let Ok(Answer::History(page)) = self.ask(id, ask) else {
+            let Ok(Response::Messages(page)) = self.respond(id, ask) else {
                 panic!("no history");
             };
-            all.extend(page.messages);
-            from = page.next;
+            for shown in page.messages {
+                let one = QueryKind::Message(conversation.clone(), Sequence(shown.seq));
+                let Ok(Answer::Message(message)) = self.ask(id, one) else { panic!("{shown:?}") };
+                assert_eq!(to_wire::message(&message), shown);
+                all.push(*message);
+            }
+            from = page.next.map(Sequence);
         }
         all
     }
@@ -267,9 +282,9 @@ impl World {
         }
     }
 
-    pub(super) fn sync(&self, from: SyncFrom) -> SyncAnswer {
-        match self.ask(None, QueryKind::Sync(Box::new(from))) {
-            Ok(Answer::Sync(answer)) => *answer,
+    pub(super) fn sync(&self, from: SyncFrom) -> pb::Synced {
+        match self.respond(None, QueryKind::Sync(Box::new(from))) {
+            Ok(Response::Synced(answer)) => answer,
             other => panic!("{other:?}"),
         }
     }

@@ -9,11 +9,15 @@ use proto::im::{
 };
 
 use super::make::{World, between, by, key, new_group, of_group, text, user, users};
-use crate::model::{
-    Answer, Body, ChatAction, ChatEvent, ChatReply, Content, GroupKind, MessageOptions, QueryKind,
-    command::{AccountAction, GroupAction, MessageAction, RelationAction, Send},
-    limit::{CONTENT_BYTES_MAX, PINS_MAX, REACTIONS_PER_USER_MAX},
-    message::{File, Mentions, Preview, RemovalReason},
+use crate::{
+    model::{
+        Body, ChatAction, ChatEvent, ChatReply, Content, GroupKind, MessageOptions, QueryKind,
+        Response,
+        command::{AccountAction, GroupAction, MessageAction, RelationAction, Send},
+        limit::{CONTENT_BYTES_MAX, PINS_MAX, REACTIONS_PER_USER_MAX},
+        message::{File, Mentions, Preview, RemovalReason},
+    },
+    to_wire,
 };
 
 fn withdraw(how: RemovalReason) -> MessageAction {
@@ -140,7 +144,7 @@ fn a_sender_recalls_for_two_minutes_and_an_administrator_always() {
     for _ in 0..3 {
         world.say("bob", &conversation, "oops").unwrap();
     }
-    let first = world.view("bob", &conversation).head.head.0 - 2;
+    let first = world.view("bob", &conversation).head - 2;
     let recall = || withdraw(RemovalReason::Recalled);
     assert!(world.on_message("bob", &conversation, first, recall()).is_ok());
     let cyd = world.on_message("cyd", &conversation, first + 1, recall());
@@ -170,17 +174,17 @@ fn an_edit_keeps_what_was_said_before() {
     assert_eq!(again, Ok(ChatReply::Revised { revision: 1 }), "nothing more happens");
     world.on_message("ada", &conversation, 1, edit("three")).unwrap();
     assert_eq!(world.on_message("bob", &conversation, 1, edit("x")), Err(Reject::NotPermitted));
-    let Ok(Answer::Edits(edits)) =
-        world.ask(Some("bob"), QueryKind::Edits(conversation.clone(), Sequence(1)))
+    let Ok(Response::Edits(edits)) =
+        world.respond(Some("bob"), QueryKind::Edits(conversation.clone(), Sequence(1)))
     else {
         panic!("no edits");
     };
-    let before: Vec<Content> = edits.into_iter().map(|edit| edit.content).collect();
-    assert_eq!(before, [text("one"), text("two")]);
+    let before: Vec<_> = edits.edits.into_iter().map(|edit| edit.content.unwrap()).collect();
+    assert_eq!(before, ["one", "two"].map(|words| to_wire::content(&text(words))));
     assert_eq!(world.message(&conversation, 1).body, Body::Content(text("three")));
     // A device that knows revision 1 receives the message once, as it is.
     let revisions = QueryKind::Revisions { conversation: conversation.clone(), after: 1, limit: 9 };
-    let Ok(Answer::Revisions(page)) = world.ask(Some("bob"), revisions) else {
+    let Ok(Response::Revisions(page)) = world.respond(Some("bob"), revisions) else {
         panic!("no revisions");
     };
     assert_eq!(page.messages.len(), 1);
@@ -201,7 +205,9 @@ fn a_page_of_revisions_moves_on_even_if_the_viewer_sees_none_of_it() {
 
     for (after, expected) in [(0, (2, true)), (2, (3, false)), (3, (3, false))] {
         let ask = QueryKind::Revisions { conversation: conversation.clone(), after, limit: 2 };
-        let Ok(Answer::Revisions(page)) = world.ask(Some("bob"), ask) else { panic!("no page") };
+        let Ok(Response::Revisions(page)) = world.respond(Some("bob"), ask) else {
+            panic!("no page")
+        };
         assert!(page.messages.is_empty());
         assert_eq!((page.revision, page.more), expected);
     }
@@ -249,10 +255,11 @@ fn pins_are_the_administrators_and_few() {
     assert!(matches!(full, Err(Reject::TooMany { .. })));
     world.on_message("ada", &conversation, 1, pin(false)).unwrap();
     world.on_message("ada", &conversation, last, pin(true)).unwrap();
-    let Ok(Answer::Pins(pins)) = world.ask(Some("bob"), QueryKind::Pins(conversation)) else {
+    let Ok(Response::Sequences(pins)) = world.respond(Some("bob"), QueryKind::Pins(conversation))
+    else {
         panic!("no pins");
     };
-    assert_eq!(pins.len(), PINS_MAX);
+    assert_eq!(pins.seqs.len(), PINS_MAX);
 }
 
 #[test]
@@ -267,11 +274,11 @@ fn mentions_are_found_until_they_are_read() {
     assert_eq!(all, Err(Reject::NotPermitted));
     world.send_all("ada", &conversation, text("all"), mention(true, &[])).unwrap();
     world.send_all("ada", &conversation, text("cyd"), mention(false, &["cyd"])).unwrap();
-    let head = world.view("cyd", &conversation).head.head.0;
+    let head = world.view("cyd", &conversation).head;
     let found = |world: &World, id: &str| match world
-        .ask(Some(id), QueryKind::Mentions(user(id), conversation.clone()))
+        .respond(Some(id), QueryKind::Mentions(user(id), conversation.clone()))
     {
-        Ok(Answer::Mentions(seqs)) => seqs.len(),
+        Ok(Response::Sequences(found)) => found.seqs.len(),
         other => panic!("{other:?}"),
     };
     assert_eq!((found(&world, "bob"), found(&world, "cyd"), found(&world, "ada")), (1, 2, 0));

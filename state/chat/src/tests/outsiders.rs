@@ -4,15 +4,16 @@ use alloc::{boxed::Box, vec};
 
 use proto::{
     im::{
-        Reject, Sequence,
+        Reject,
         account::{Allowed, ContactRules},
     },
     level::Level,
 };
+use proto_chat as pb;
 
 use super::make::{START, World, by, group, key, new_group, of_group, text, user, users};
 use crate::model::{
-    Answer, ChatAction, GroupKind, MessageOptions, QueryKind,
+    Answer, ChatAction, GroupKind, MessageOptions, QueryKind, Response,
     command::{AccountAction, ProfileChange, RelationAction, Send},
 };
 
@@ -56,13 +57,14 @@ fn a_blocked_friend_sees_the_public_profile_and_does_not_reach_the_user() {
     for (action, is_blocked) in [(RelationAction::Block, true), (RelationAction::Unblock, false)] {
         world.relate("ada", "eve", action).unwrap();
 
-        let profiles = world.ask(Some("eve"), QueryKind::Profiles(vec![user("ada")]));
-        let Ok(Answer::Profiles(profiles)) = profiles else { panic!("{profiles:?}") };
-        assert_eq!(profiles[0].profile.birthday == 0, is_blocked);
+        let profiles = world.respond(Some("eve"), QueryKind::Profiles(vec![user("ada")]));
+        let Ok(Response::Profiles(profiles)) = profiles else { panic!("{profiles:?}") };
+        assert_eq!(profiles.profiles[0].birthday == 0, is_blocked);
 
-        let mentions = world.ask(Some("ada"), QueryKind::Mentions(user("ada"), of_group("club")));
-        let expected = if is_blocked { vec![] } else { vec![Sequence(1)] };
-        assert_eq!(mentions, Ok(Answer::Mentions(expected)));
+        let mentions =
+            world.respond(Some("ada"), QueryKind::Mentions(user("ada"), of_group("club")));
+        let seqs = if is_blocked { vec![] } else { vec![1] };
+        assert_eq!(mentions, Ok(Response::Sequences(pb::Sequences { seqs })));
 
         let ask = QueryKind::Blockers { user: user("eve"), peers: users(["ada"]) };
         let expected = if is_blocked { users(["ada"]) } else { users([]) };

@@ -12,11 +12,12 @@ use proto::{
     store::{Direction, Memory},
     time::LogTime,
 };
+use proto_chat as pb;
 
 use super::strategy::{conversation, group, new_group, relation_action, send, user};
 use crate::{
     model::{
-        Actor, Answer, ChatAction, ChatCommand, Content, GroupKind, Query, QueryKind,
+        Actor, Answer, ChatAction, ChatCommand, Content, GroupKind, Query, QueryKind, Response,
         command::{ConversationAction, GroupAction, RelationAction},
         query::PageOf,
     },
@@ -333,27 +334,35 @@ impl Reference {
 
     /// Compares everything the reference knows with what questions answer.
     pub(super) fn check(&self, rows: &Memory, at: LogTime) {
-        let ask = |kind: QueryKind| query(rows, at, &Query { viewer: None, kind });
+        let ask = |kind: QueryKind| {
+            query(rows, at, &Query { viewer: None, kind }).ok().and_then(Answer::into_response)
+        };
         for user in &self.users {
             let page = || PageOf { after: None, limit: 100 };
-            let Ok(Answer::Friends(found)) = ask(QueryKind::Friends(user.clone(), page())) else {
+            let Some(Response::Friends(found)) = ask(QueryKind::Friends(user.clone(), page()))
+            else {
                 panic!("no friends");
             };
-            let found: BTreeSet<UserId> = found.rows.into_iter().map(|(peer, _)| peer).collect();
+            let found: BTreeSet<UserId> =
+                found.friends.iter().map(|peer| peer.user.parse().unwrap()).collect();
             let of = |pairs: &BTreeSet<(UserId, UserId)>| -> BTreeSet<UserId> {
                 pairs.iter().filter(|(one, _)| one == user).map(|(_, peer)| peer.clone()).collect()
             };
             assert_eq!(found, of(&self.friends), "friends of {user}");
-            let Ok(Answer::Requests(found)) = ask(QueryKind::RequestsOut(user.clone(), page()))
+            let Some(Response::FriendRequests(found)) =
+                ask(QueryKind::RequestsOut(user.clone(), page()))
             else {
                 panic!("no requests");
             };
-            let found: BTreeSet<UserId> = found.rows.into_iter().map(|(peer, _)| peer).collect();
+            let found: BTreeSet<UserId> =
+                found.requests.iter().map(|peer| peer.user.parse().unwrap()).collect();
             assert_eq!(found, of(&self.requests), "requests of {user}");
-            let Ok(Answer::Follows(found)) = ask(QueryKind::Following(user.clone(), page())) else {
+            let Some(Response::Users(found)) = ask(QueryKind::Following(user.clone(), page()))
+            else {
                 panic!("no follows");
             };
-            let found: BTreeSet<UserId> = found.rows.into_iter().map(|(peer, _)| peer).collect();
+            let found: BTreeSet<UserId> =
+                found.users.iter().map(|peer| peer.parse().unwrap()).collect();
             assert_eq!(found, of(&self.follows), "follows of {user}");
         }
         for (conversation, talk) in &self.talks {
@@ -373,8 +382,12 @@ fn check_part(
     (user, part): (&UserId, &Part),
     blocks: &BTreeSet<(UserId, UserId)>,
 ) {
-    let ask = |kind: QueryKind| query(rows, at, &Query { viewer: Some(user.clone()), kind });
-    let Ok(Answer::Conversation(view)) =
+    let ask = |kind: QueryKind| {
+        query(rows, at, &Query { viewer: Some(user.clone()), kind })
+            .ok()
+            .and_then(Answer::into_response)
+    };
+    let Some(Response::Conversation(view)) =
         ask(QueryKind::Conversation(user.clone(), conversation.clone()))
     else {
         panic!("{user} is not in {conversation}");
@@ -390,7 +403,7 @@ fn check_part(
     assert_eq!(view.unread, unread as u64, "unread of {user} in {conversation}");
     let (direction, from, limit) = (Direction::Up, Sequence(1), 100);
     let history = QueryKind::History { conversation: conversation.clone(), from, direction, limit };
-    let Ok(Answer::History(page)) = ask(history) else {
+    let Some(Response::Messages(page)) = ask(history) else {
         panic!("no history for {user}");
     };
     let expected: Vec<(u64, Option<UserId>, String)> = (1..)
@@ -399,11 +412,12 @@ fn check_part(
         .take(100)
         .map(|(seq, said)| (seq, said.sender.clone(), said.words.clone()))
         .collect();
-    let words = |message: crate::model::Message| match message.body {
-        crate::model::Body::Content(Content::Text { text }) => {
-            (message.seq.0, message.sender, text)
-        }
-        _ => (message.seq.0, message.sender, String::new()),
+    let words = |message: pb::Message| {
+        let words = match message.content.and_then(|content| content.kind) {
+            Some(pb::content::Kind::Text(text)) => text.text,
+            _ => String::new(),
+        };
+        (message.seq, message.sender.parse::<UserId>().ok(), words)
     };
     let found: Vec<_> = page.messages.into_iter().map(words).collect();
     assert_eq!(found, expected, "what {user} sees in {conversation}");

@@ -6,14 +6,14 @@ use proto::im::{
     Reject,
     account::{ContactRules, FriendRule},
 };
+use proto_chat::Relation;
 
 use super::make::{World, by, user};
 use crate::model::{
-    Answer, ChatAction, ChatReply, QueryKind,
+    ChatAction, ChatReply, QueryKind, Response,
     command::{AccountAction, FriendGroupAction, RelationAction},
     event::RequestOutcome,
     query::PageOf,
-    relation::Relation,
 };
 
 fn request(remark: &str) -> RelationAction {
@@ -30,8 +30,8 @@ fn accept(remark: &str) -> RelationAction {
 
 fn relation(world: &World, id: &str, peer: &str) -> Relation {
     let ask = QueryKind::Relation { user: user(id), peer: user(peer) };
-    match world.ask(Some(id), ask) {
-        Ok(Answer::Relation(relation)) => *relation,
+    match world.respond(Some(id), ask) {
+        Ok(Response::Relation(relation)) => relation,
         other => panic!("{other:?}"),
     }
 }
@@ -43,7 +43,7 @@ const ACCEPTED: Result<ChatReply, Reject> = Ok(ChatReply::Request(RequestOutcome
 fn a_request_waits_with_both_and_accepting_makes_both_friends() {
     let mut world = World::of(["ada", "bob"]);
     assert_eq!(world.relate("ada", "bob", request("my bob")), WAITS);
-    let asked = relation(&world, "ada", "bob").asked_by_owner.unwrap();
+    let asked = relation(&world, "ada", "bob").asked_by_user.unwrap();
     let waiting = relation(&world, "bob", "ada").asked_by_peer.unwrap();
     assert_eq!((asked.remark.as_str(), waiting.remark.as_str()), ("my bob", ""));
     assert_eq!(world.relate("bob", "ada", accept("my ada")), ACCEPTED);
@@ -51,7 +51,7 @@ fn a_request_waits_with_both_and_accepting_makes_both_friends() {
         let relation = relation(&world, one, other);
         let friend = relation.friend.unwrap();
         assert_eq!((friend.remark.as_str(), friend.source.as_str()), (remark, "party"));
-        assert_eq!((relation.asked_by_owner, relation.asked_by_peer), (None, None));
+        assert_eq!((relation.asked_by_user, relation.asked_by_peer), (None, None));
     }
     assert_eq!(world.relate("bob", "ada", accept("")), ACCEPTED, "again");
     assert_eq!(world.relate("ada", "bob", request("")), ACCEPTED, "again");
@@ -155,7 +155,7 @@ fn a_friend_group_that_is_gone_is_not_shown_and_its_number_not_used_again() {
     world.relate("ada", "bob", set(&[work, home])).unwrap();
     let remove = ChatAction::FriendGroup(FriendGroupAction::Remove { number: work });
     world.act(by("ada"), remove).unwrap();
-    assert_eq!(relation(&world, "ada", "bob").friend.unwrap().groups, [home].into());
+    assert_eq!(relation(&world, "ada", "bob").friend.unwrap().groups, [u32::from(home)]);
     assert_ne!(make(&mut world, "work"), work);
     assert_eq!(world.relate("ada", "bob", set(&[work])), Err(Reject::FriendGroupNotFound));
     let rename = FriendGroupAction::Rename { number: work, name: "x".into() };
@@ -172,20 +172,20 @@ fn lists_come_in_pages_and_only_to_their_owner() {
     let page = |after: Option<&str>| PageOf { after: after.map(user), limit: 2 };
     let mut seen: Vec<String> = Vec::new();
     for (after, more) in [(None, true), (Some("b2"), false)] {
-        let Ok(Answer::Friends(found)) =
-            world.ask(Some("ada"), QueryKind::Friends(user("ada"), page(after)))
+        let Ok(Response::Friends(found)) =
+            world.respond(Some("ada"), QueryKind::Friends(user("ada"), page(after)))
         else {
             panic!("no page");
         };
-        assert_eq!(found.more, more);
-        seen.extend(found.rows.iter().map(|(id, _)| id.as_str().into()));
+        assert_eq!(found.next.is_empty(), !more);
+        seen.extend(found.friends.into_iter().map(|friend| friend.user));
     }
     assert_eq!(seen, ["b1", "b2", "b3"]);
     let asks: [Box<dyn Fn() -> QueryKind>; 4] = [
         Box::new(|| QueryKind::Friends(user("ada"), page(None))),
         Box::new(|| QueryKind::Blocks(user("ada"), page(None))),
         Box::new(|| QueryKind::RequestsIn(user("ada"), page(None))),
-        Box::new(|| QueryKind::Counts(user("ada"))),
+        Box::new(|| QueryKind::Unread(user("ada"))),
     ];
     for ask in asks {
         assert_eq!(world.ask(Some("b1"), ask()), Err(Reject::NotPermitted));

@@ -12,7 +12,7 @@ use super::make::{World, new_group, of_group, text, user, users};
 use crate::{
     key::table,
     model::{
-        Answer, ChatReply, GroupKind, MessageOptions, QueryKind,
+        ChatReply, GroupKind, MessageOptions, QueryKind, Response,
         command::{ConversationAction, GroupAction, MessageAction, OptionsChange},
         group::GroupRules,
         message::{Mentions, RemovalReason},
@@ -55,8 +55,8 @@ fn edit_options(options: OptionsChange) -> MessageAction {
 }
 
 fn mentions(world: &World, id: &str) -> Vec<Sequence> {
-    match world.ask(Some(id), QueryKind::Mentions(user(id), club())) {
-        Ok(Answer::Mentions(seqs)) => seqs,
+    match world.respond(Some(id), QueryKind::Mentions(user(id), club())) {
+        Ok(Response::Sequences(found)) => found.seqs.into_iter().map(Sequence).collect(),
         other => panic!("{other:?}"),
     }
 }
@@ -98,8 +98,10 @@ fn a_thread_sums_up_the_replies_that_are_left_and_is_unlisted_without_any() {
     assert_eq!(summary(&world), (None, 0));
     for conversation in [None, Some(club())] {
         let list = QueryKind::Threads(user("ada"), conversation, PageOf { after: None, limit: 9 });
-        let Ok(Answer::Threads(page)) = world.ask(Some("ada"), list) else { panic!("no threads") };
-        assert!(page.rows.is_empty());
+        let Ok(Response::Threads(page)) = world.respond(Some("ada"), list) else {
+            panic!("no threads")
+        };
+        assert!(page.threads.is_empty());
     }
 
     let third = say_with(&mut world, "bob", in_thread(root));

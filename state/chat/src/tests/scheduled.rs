@@ -7,6 +7,7 @@ use proto::{
     im::{ConversationId, Reject, reject::LimitKind},
     time::LogTime,
 };
+use proto_chat as pb;
 
 use super::make::{
     BACKEND, START, World, between, by, key, new_group, of_group, text, user, users,
@@ -14,8 +15,8 @@ use super::make::{
 use crate::{
     key::table,
     model::{
-        Answer, Body, ChatAction, ChatReply, GroupKind, MessageOptions, QueryKind,
-        command::{AccountAction, GroupAction, RelationAction, ScheduledMessage, Send},
+        Body, ChatAction, ChatReply, GroupKind, MessageOptions, QueryKind, Response,
+        command::{AccountAction, GroupAction, RelationAction, Send},
         limit::{SCHEDULE_AHEAD_MAX, SCHEDULE_FAILURE_KEPT, SCHEDULED_MAX},
     },
 };
@@ -35,9 +36,9 @@ fn schedule(world: &mut World, send: Box<Send>, at: LogTime) -> Result<ChatReply
     world.act(by("ada"), ChatAction::Schedule { send, at })
 }
 
-fn listed(world: &World) -> Vec<ScheduledMessage> {
-    match world.ask(Some("ada"), QueryKind::Scheduled(user("ada"))) {
-        Ok(Answer::Scheduled(messages)) => messages,
+fn listed(world: &World) -> Vec<pb::ScheduledMessage> {
+    match world.respond(Some("ada"), QueryKind::Scheduled(user("ada"))) {
+        Ok(Response::ScheduledMessages(listed)) => listed.messages,
         other => panic!("{other:?}"),
     }
 }
@@ -88,7 +89,7 @@ fn it_reads_nothing_for_its_sender_and_is_not_unread_there() {
     run_until(&mut world, NOON);
 
     let view = world.view("ada", &talk());
-    assert_eq!((view.head.head.0, view.member.read.0, view.unread), (2, 0, 1));
+    assert_eq!((view.head, view.read, view.unread), (2, 0, 1));
     assert_eq!(world.unread("bob", &talk()), 1);
 }
 
@@ -116,7 +117,8 @@ fn a_refusal_stays_listed_and_holds_up_no_other() {
     run_until(&mut world, NOON);
 
     let [refused] = listed(&world).try_into().unwrap();
-    assert_eq!((refused.send.key, refused.failure), (key(1), Some(Reject::Blocked)));
+    assert_eq!(*refused.cmid, key(1).0);
+    assert_eq!(refused.failure.unwrap().name, Reject::Blocked.code().name());
     assert_eq!(world.unread("cyd", &between("ada", "cyd")), 1);
 
     world.relate("bob", "ada", RelationAction::Unblock).unwrap();

@@ -111,9 +111,9 @@ fn a_channel_has_its_own_wait_and_its_communitys_interval_unless_it_sets_one() {
         assert_eq!(wait_of(&mut world, "cyd", "news"), wait);
     }
 
-    let version = world.view("cyd", &of_group("news")).head.version;
+    let version = world.view("cyd", &of_group("news")).version;
     set(&mut world, "bob", "town", Some(3 * MINUTE)).unwrap();
-    assert!(world.view("cyd", &of_group("news")).head.version > version);
+    assert!(world.view("cyd", &of_group("news")).version > version);
 
     set(&mut world, "bob", "news", Some(Duration::ZERO)).unwrap();
     assert!(wait_of(&mut world, "cyd", "news").is_zero());

@@ -3,7 +3,7 @@
 use alloc::{
     boxed::Box,
     collections::{BTreeMap, BTreeSet},
-    string::ToString,
+    string::{String, ToString},
     vec::Vec,
 };
 
@@ -13,6 +13,7 @@ use proto::{
     store::{Batch, Memory, RESTORED_AT_KEY},
     time::LogTime,
 };
+use proto_chat::{self as pb, change::Value};
 
 use super::{
     make::{World, between, user},
@@ -21,23 +22,28 @@ use super::{
 use crate::{
     apply, key,
     model::{
-        Answer, ChatAction, ChatCommand, ChatReply, Entity, Head, Query, QueryKind,
+        Answer, ChatAction, ChatCommand, ChatReply, Query, QueryKind, Response,
         command::{AccountAction, ConversationAction, ProfileChange, RelationAction},
-        conversation::{ChangeHead, Retention},
-        query::{ConversationView, HeadCursor, SyncFrom, Value},
+        conversation::ChangeHead,
+        query::{HeadCursor, SyncFrom},
     },
     query, tx,
 };
 
-fn from(after: u64, heads: HeadCursor) -> SyncFrom {
+fn from(known: u64, heads: HeadCursor) -> SyncFrom {
     SyncFrom {
         user: user("ada"),
-        after: UserSeq(after),
+        after: UserSeq(known),
         heads,
         limit: 100,
         from_now: false,
         peers: false,
     }
+}
+
+/// Goes on where an answer ended.
+fn after(answer: &pb::Synced) -> SyncFrom {
+    from(answer.user_seq, answer.heads.parse().unwrap())
 }
 
 #[test]
@@ -48,11 +54,11 @@ fn a_thing_that_changed_often_is_told_once_as_it_is() {
         world.relate("ada", "bob", RelationAction::Block).unwrap();
         world.relate("ada", "bob", RelationAction::Unblock).unwrap();
     }
-    let answer = world.sync(from(start.next.0, start.next_heads));
+    let answer = world.sync(after(&start));
     assert_eq!(answer.changes.len(), 1);
-    assert!(matches!(&answer.changes[0], (_, Entity::Block(_), Value::Gone)));
-    let again = world.sync(from(answer.next.0, answer.next_heads));
-    assert!(again.changes.is_empty() && again.heads.is_empty() && !again.more);
+    assert_eq!((answer.changes[0].entity(), answer.changes[0].gone), (pb::Entity::Block, true));
+    let again = world.sync(after(&answer));
+    assert!(again.changes.is_empty() && again.conversations.is_empty() && !again.more);
 }
 
 #[test]
@@ -64,13 +70,13 @@ fn many_messages_are_one_head() {
         world.later(1);
         world.say("bob", &talk, "x").unwrap();
     }
-    let answer = world.sync(from(start.next.0, start.next_heads));
-    assert_eq!(answer.heads.len(), 1);
-    assert_eq!((answer.heads[0].unread, answer.heads[0].head.head), (50, Sequence(50)));
+    let answer = world.sync(after(&start));
+    assert_eq!(answer.conversations.len(), 1);
+    assert_eq!((answer.conversations[0].unread, answer.conversations[0].head), (50, 50));
     // Within the same millisecond a known head may come again, but a new message is never missed.
     world.say("bob", &talk, "y").unwrap();
-    let next = world.sync(from(answer.next.0, answer.next_heads));
-    assert_eq!(next.heads[0].head.head, Sequence(51));
+    let next = world.sync(after(&answer));
+    assert_eq!(next.conversations[0].head, 51);
 }
 
 #[test]
@@ -80,9 +86,9 @@ fn who_stands_before_what_was_forgotten_begins_again() {
     let mut batch = Batch::new();
     batch.put(key::change_head(&user("ada")).into_bytes(), tx::encode(&log));
     world.rows.write(batch);
-    for (after, reset) in [(0, false), (79, true), (80, false), (90, false), (91, true)] {
-        let answer = world.sync(from(after, HeadCursor::default()));
-        assert_eq!((answer.reset, answer.next), (reset, UserSeq(90)), "after {after}");
+    for (known, reset) in [(0, false), (79, true), (80, false), (90, false), (91, true)] {
+        let answer = world.sync(from(known, HeadCursor::default()));
+        assert_eq!((answer.reset, answer.user_seq), (reset, 90), "after {known}");
     }
 }
 
@@ -94,12 +100,12 @@ fn what_is_unread_is_told_to_every_device() {
     let start = world.sync(from(0, HeadCursor::default()));
     let read = ConversationAction::Read { seq: Sequence(1) };
     world.on_conversation("ada", &talk, read).unwrap();
-    let answer = world.sync(from(start.next.0, start.next_heads));
-    let [(_, Entity::Conversation(_), Value::Conversation(view))] = answer.changes.as_slice()
+    let answer = world.sync(after(&start));
+    let [pb::Change { value: Some(Value::Conversation(view)), .. }] = answer.changes.as_slice()
     else {
         panic!("{:?}", answer.changes);
     };
-    assert_eq!((view.unread, view.member.read), (0, Sequence(1)));
+    assert_eq!((view.unread, view.read), (0, 1));
 }
 
 #[test]
@@ -109,12 +115,14 @@ fn a_sync_from_now_skips_the_past_and_misses_nothing_later() {
     world.later(1);
     world.say("bob", &between("ada", "bob"), "newest").unwrap();
     let start = world.sync(SyncFrom { from_now: true, ..from(0, HeadCursor::default()) });
-    assert!(start.reset && start.changes.is_empty() && start.heads.is_empty() && !start.more);
+    assert!(
+        start.reset && start.changes.is_empty() && start.conversations.is_empty() && !start.more
+    );
 
     world.say("bob", &between("ada", "bob"), "in the same millisecond").unwrap();
-    let next = world.sync(from(start.next.0, start.next_heads));
-    let heads: Vec<_> = next.heads.iter().map(|view| view.head.head).collect();
-    assert_eq!((next.reset, next.changes.len(), heads), (false, 0, [Sequence(2)].into()));
+    let next = world.sync(after(&start));
+    let heads: Vec<_> = next.conversations.iter().map(|view| view.head).collect();
+    assert_eq!((next.reset, next.changes.len(), heads), (false, 0, [2].into()));
 }
 
 #[test]
@@ -124,7 +132,7 @@ fn cursors_and_profiles_of_peers_come_only_on_request() {
     world.befriend("ada", "cyd");
     world.say("ada", &talk, "x").unwrap();
     let start = world.sync(from(0, HeadCursor::default()));
-    let later = HeadCursor { at: LogTime(world.at.0 + 1), ..start.next_heads };
+    let later = HeadCursor { at: LogTime(world.at.0 + 1), ..after(&start).heads };
 
     world.later(1);
     world.read("bob", &talk, 1);
@@ -133,13 +141,13 @@ fn cursors_and_profiles_of_peers_come_only_on_request() {
         world.account(id, AccountAction::UpdateProfile(Box::new(change))).unwrap();
     }
 
-    let plain = world.sync(from(start.next.0, later.clone()));
-    assert!(plain.heads.is_empty() && plain.profiles.is_empty());
-    let answer = world.sync(SyncFrom { peers: true, ..from(start.next.0, later) });
-    let names: Vec<_> = answer.profiles.iter().map(|one| one.profile.name.as_str()).collect();
+    let plain = world.sync(from(start.user_seq, later.clone()));
+    assert!(plain.conversations.is_empty() && plain.profiles.is_empty());
+    let answer = world.sync(SyncFrom { peers: true, ..from(start.user_seq, later) });
+    let names: Vec<_> = answer.profiles.iter().map(|one| one.name.as_str()).collect();
     assert_eq!(names, ["BOB", "CYD"]);
-    let [view] = answer.heads.try_into().unwrap();
-    assert_eq!((view.title.as_str(), view.peer.unwrap().read), ("BOB", Sequence(1)));
+    let [view] = answer.conversations.try_into().unwrap();
+    assert_eq!((view.title.as_str(), view.peer_read), ("BOB", 1));
 }
 
 #[test]
@@ -147,6 +155,7 @@ fn a_block_and_its_end_bring_the_peers_cursors_to_the_blocked_users_device() {
     let mut world = World::of(["bob", "cyd", "dan"]);
     let talk = between("bob", "dan");
     world.say("bob", &talk, "x").unwrap();
+    world.read("dan", &talk, 1);
     world.later(1);
     world.say("bob", &between("bob", "cyd"), "later").unwrap();
 
@@ -155,7 +164,7 @@ fn a_block_and_its_end_bring_the_peers_cursors_to_the_blocked_users_device() {
     for (action, is_shown) in [(RelationAction::Block, false), (RelationAction::Unblock, true)] {
         world.relate("dan", "bob", action).unwrap();
         device.sync(&world.rows, world.at);
-        assert_eq!(device.conversations[&talk].peer.is_some(), is_shown);
+        assert_eq!(device.conversations[&talk.to_string()].peer_read, u64::from(is_shown));
     }
 }
 
@@ -168,9 +177,9 @@ fn a_position_from_before_a_restore_is_reset_once() {
     batch.put(RESTORED_AT_KEY.to_vec(), 7_u64.to_be_bytes().to_vec());
     world.rows.write(batch);
 
-    let reset = world.sync(from(before.next.0, before.next_heads));
+    let reset = world.sync(after(&before));
     assert!(reset.reset);
-    assert!(!world.sync(from(reset.next.0, reset.next_heads)).reset);
+    assert!(!world.sync(after(&reset)).reset);
     assert!(!world.sync(from(0, HeadCursor::default())).reset);
 }
 
@@ -186,21 +195,21 @@ fn a_message_from_before_a_reset_of_log_time_hides_no_later_one() {
     batch.put(RESTORED_AT_KEY.to_vec(), present.0.to_be_bytes().to_vec());
     world.rows.write(batch);
     let first = world.sync(from(0, HeadCursor::default()));
-    assert_eq!((first.heads.len(), first.next_heads.at), (1, present));
+    assert_eq!((first.conversations.len(), after(&first).heads.at), (1, present));
 
     world.at = LogTime(present.0 + 1_000);
     world.say("cyd", &between("ada", "cyd"), "sent today").unwrap();
-    let second = world.sync(from(first.next.0, first.next_heads));
-    assert!(second.heads.iter().any(|view| view.conversation == between("ada", "cyd")));
+    let second = world.sync(after(&first));
+    assert!(second.conversations.iter().any(|view| view.id == "c:ada:cyd"));
 }
 
 /// What a device has put together from the answers it got.
 #[derive(Default)]
 struct Device {
-    after: UserSeq,
+    user_seq: u64,
     heads: HeadCursor,
-    things: BTreeMap<Entity, Value>,
-    conversations: BTreeMap<proto::im::ConversationId, ConversationView>,
+    friends: BTreeSet<String>,
+    conversations: BTreeMap<String, pb::Conversation>,
 }
 
 impl Device {
@@ -210,46 +219,34 @@ impl Device {
                 user: user("bob"),
                 limit: 3,
                 peers: true,
-                ..from(self.after.0, self.heads.clone())
+                ..from(self.user_seq, self.heads.clone())
             };
             let kind = QueryKind::Sync(Box::new(ask));
-            let Ok(Answer::Sync(answer)) = query(rows, at, &Query { viewer: None, kind }) else {
+            let Ok(Answer::Response(Response::Synced(answer))) =
+                query(rows, at, &Query { viewer: None, kind })
+            else {
                 panic!("no answer");
             };
             assert!(!answer.reset);
-            for (_, entity, value) in answer.changes {
-                if let Entity::Conversation(id) = &entity {
-                    match &value {
-                        Value::Conversation(view) => {
-                            self.conversations.insert(id.clone(), (**view).clone());
-                        }
-                        _ => {
-                            self.conversations.remove(id);
-                        }
+            for change in answer.changes {
+                match (change.entity(), change.value) {
+                    (_, Some(Value::Conversation(view))) => {
+                        self.conversations.insert(change.id, view);
                     }
-                } else {
-                    self.things.insert(entity, value);
+                    (pb::Entity::Conversation, _) => _ = self.conversations.remove(&change.id),
+                    (_, Some(Value::Friend(_))) => _ = self.friends.insert(change.id),
+                    (pb::Entity::Friend, _) => _ = self.friends.remove(&change.id),
+                    _ => {}
                 }
             }
-            for view in answer.heads {
-                self.conversations.insert(view.conversation.clone(), view);
-            }
-            (self.after, self.heads) = (answer.next, answer.next_heads);
+            self.conversations
+                .extend(answer.conversations.into_iter().map(|view| (view.id.clone(), view)));
+            (self.user_seq, self.heads) = (answer.user_seq, answer.heads.parse().unwrap());
             if !answer.more {
                 return;
             }
         }
         panic!("syncing does not end");
-    }
-
-    fn friends(&self) -> BTreeSet<&str> {
-        self.things
-            .iter()
-            .filter_map(|(entity, value)| match (entity, value) {
-                (Entity::Friend(peer), Value::Friend(_)) => Some(peer.as_str()),
-                _ => None,
-            })
-            .collect()
     }
 }
 
@@ -283,18 +280,15 @@ proptest! {
         old.sync(&rows, at);
         let mut new = Device::default();
         new.sync(&rows, at);
-        prop_assert_eq!(old.friends(), new.friends());
+        prop_assert_eq!(&old.friends, &new.friends);
         let known = |device: &Device| -> Vec<_> {
-            let views = device.conversations.iter();
-            // The next housekeeping time is not synced to devices.
-            let head = |view: &ConversationView| Head {
-                retention: Retention::default(),
-                ..view.head.clone()
+            let shown = |view: &pb::Conversation| {
+                let head = (view.head, view.first, view.revision, view.version, view.at, view.members);
+                let unread = (view.unread, view.thread_unread, view.no_unread, view.first_visible);
+                let peer = (view.peer_read, view.peer_delivered);
+                (view.id.clone(), view.title.clone(), head, unread, peer)
             };
-            let shown = |view: &ConversationView| {
-                (view.unread, view.thread_unread, view.title.clone(), view.peer, view.first_visible)
-            };
-            views.map(|(id, view)| (id.to_string(), head(view), shown(view))).collect()
+            device.conversations.values().map(shown).collect()
         };
         prop_assert_eq!(known(&old), known(&new));
     }

@@ -8,6 +8,7 @@ use proto::{
     im::{ClientKey, ConversationId, Reject, Sequence, UserId},
     store::{Batch, Direction},
 };
+use proto_chat as pb;
 
 use super::{
     make::{World, between, by, new_group, of_group, text, user, users},
@@ -17,8 +18,8 @@ use crate::{
     ChatRows, apply,
     key::table,
     model::{
-        Answer, Body, ChatAction, ChatCommand, ChatEvent, ChatReply, GroupKind, Message,
-        MessageOptions, QueryKind,
+        Body, ChatAction, ChatCommand, ChatEvent, ChatReply, GroupKind, Message, MessageOptions,
+        QueryKind, Response,
         command::{
             AccountAction, ConversationAction, GroupAction, MessageAction, RelationAction, Send,
         },
@@ -26,7 +27,6 @@ use crate::{
         limit::THREAD_CURSORS_MAX,
         message::{Mentions, RemovalReason},
         query::PageOf,
-        thread::ThreadView,
     },
     tx,
 };
@@ -44,23 +44,25 @@ fn reply(world: &mut World, id: &str, talk: &ConversationId, root: Sequence) -> 
     }
 }
 
-fn thread(world: &World, id: &str, talk: &ConversationId, root: Sequence) -> ThreadView {
-    match world.ask(Some(id), QueryKind::Thread(user(id), talk.clone(), root)) {
-        Ok(Answer::Thread(thread)) => *thread,
+fn thread(world: &World, id: &str, talk: &ConversationId, root: Sequence) -> pb::Thread {
+    match world.respond(Some(id), QueryKind::Thread(user(id), talk.clone(), root)) {
+        Ok(Response::Thread(thread)) => thread,
         other => panic!("{other:?}"),
     }
 }
 
 /// A user's list of threads, fetched in pages of one.
-fn threads(world: &World, id: &str, talk: Option<&ConversationId>) -> Vec<ThreadView> {
+fn threads(world: &World, id: &str, talk: Option<&ConversationId>) -> Vec<pb::Thread> {
     let mut all = Vec::new();
     let mut after = None;
     loop {
         let ask = QueryKind::Threads(user(id), talk.cloned(), PageOf { after, limit: 1 });
-        let Ok(Answer::Threads(page)) = world.ask(Some(id), ask) else { panic!("no threads") };
-        after = page.rows.last().map(|(place, _)| place.clone());
-        all.extend(page.rows.into_iter().map(|(_, thread)| thread));
-        if !page.more {
+        let Ok(Response::Threads(page)) = world.respond(Some(id), ask) else {
+            panic!("no threads")
+        };
+        after = page.next.parse().ok();
+        all.extend(page.threads);
+        if after.is_none() {
             return all;
         }
     }
@@ -154,28 +156,28 @@ fn a_blocked_users_reactions_and_replies_are_not_counted_for_the_blocker_alone()
     }
     let shown = |world: &World, id| {
         let message = world.history(Some(id), &club).into_iter().find(|it| it.seq == root).unwrap();
-        let replies = |thread: ThreadView| (thread.root, thread.summary.unwrap().replies);
+        let replies = |thread: pb::Thread| (Sequence(thread.root), thread.summary.unwrap().replies);
         let listed: Vec<_> = threads(world, id, Some(&club)).into_iter().map(replies).collect();
         let counts: Vec<u32> = message.reactions.into_values().collect();
         (counts, message.thread.map(|thread| thread.replies), listed)
     };
     let whole = (Vec::from([1, 2]), Some(1), Vec::from([(root, 1), (shared, 2)]));
-    let revision = world.view("ada", &club).head.revision;
+    let revision = world.view("ada", &club).revision;
 
     world.relate("ada", "bob", RelationAction::Block).unwrap();
     assert_eq!(shown(&world, "ada"), (Vec::from([1]), None, Vec::from([(shared, 1)])));
-    assert_eq!(thread(&world, "ada", &club, shared).summary.unwrap().last_sender, user("cyd"));
+    assert_eq!(thread(&world, "ada", &club, shared).summary.unwrap().last_sender, "cyd");
     assert_eq!(threads(&world, "ada", None), []);
     let ask =
         QueryKind::Reactions(club.clone(), root, "b".into(), PageOf { after: None, limit: 1 });
-    let Ok(Answer::Reactions(page)) = world.ask(Some("ada"), ask) else { panic!("no reactions") };
-    assert_eq!((&page.rows[0].0, page.more), (&user("cyd"), false));
+    let Ok(Response::Users(page)) = world.respond(Some("ada"), ask) else { panic!("no reactions") };
+    assert_eq!((&*page.users[0], &*page.next), ("cyd", ""));
     assert_eq!([shown(&world, "bob"), shown(&world, "cyd")], [whole.clone(), whole.clone()]);
-    assert_eq!(world.view("ada", &club).head.revision, revision + 2, "devices fetch both roots");
+    assert_eq!(world.view("ada", &club).revision, revision + 2, "devices fetch both roots");
 
     world.relate("ada", "bob", RelationAction::Unblock).unwrap();
     assert_eq!(shown(&world, "ada"), whole);
-    assert_eq!(world.view("ada", &club).head.revision, revision + 4);
+    assert_eq!(world.view("ada", &club).revision, revision + 4);
 }
 
 #[test]
@@ -269,8 +271,10 @@ fn who_joined_later_sees_only_the_later_replies() {
     assert_eq!((seen.message, seen.unread), (None, 1));
     let (from, direction) = (Sequence(0), Direction::Down);
     let ask = QueryKind::Replies { conversation: club, root, from, direction, limit: 9 };
-    let Ok(Answer::History(page)) = world.ask(Some("dan"), ask) else { panic!("no replies") };
-    assert_eq!(page.messages.iter().map(|reply| reply.seq).collect::<Vec<_>>(), [later]);
+    let Ok(Response::Messages(page)) = world.respond(Some("dan"), ask) else {
+        panic!("no replies")
+    };
+    assert_eq!(page.messages.iter().map(|reply| reply.seq).collect::<Vec<_>>(), [later.0]);
 }
 
 #[test]
@@ -284,8 +288,11 @@ fn lists_begin_with_the_newest_reply() {
         reply(&mut world, "bob", talk, root);
     }
 
-    let roots = |talk| -> Vec<_> {
-        threads(&world, "ada", talk).into_iter().map(|one| (one.conversation, one.root)).collect()
+    let roots = |talk| -> Vec<(ConversationId, Sequence)> {
+        threads(&world, "ada", talk)
+            .iter()
+            .map(|one| (one.conversation.parse().unwrap(), Sequence(one.root)))
+            .collect()
     };
     assert_eq!(roots(Some(&club)), [(club.clone(), first), (club.clone(), second)]);
     assert_eq!(roots(None), [(club.clone(), first), (private, third)]);
@@ -383,25 +390,29 @@ fn options_outside_threads_keep_their_released_bytes() {
 /// Compares a member's unread counts with a count of the messages that the member is shown.
 fn check_counts(world: &World, id: &str, talk: &ConversationId) {
     let ask = QueryKind::Conversation(user(id), talk.clone());
-    let Ok(Answer::Conversation(view)) = world.ask(Some(id), ask) else { return };
+    let Ok(Response::Conversation(view)) = world.respond(Some(id), ask) else { return };
     let shown = world.history(Some(id), talk);
     let is_blocked = |sender: &UserId| {
         talk.group().is_some() && ChatRows(&world.rows).has_blocked(&user(id), sender)
     };
-    let unread = |root: Option<Sequence>, read: Sequence| {
+    let unread = |root: Option<Sequence>, read: u64| {
         let is_unread = |message: &&Message| {
             let sender = message.sender.as_ref().filter(|sender| !is_blocked(sender));
             let is_of_another = sender.is_some_and(|sender| *sender != user(id));
             let counts = !message.options.no_unread && matches!(message.body, Body::Content(_));
-            message.options.thread == root && message.seq > read && is_of_another && counts
+            message.options.thread == root && message.seq.0 > read && is_of_another && counts
         };
-        if view.head.counts { shown.iter().filter(is_unread).count() as u64 } else { 0 }
+        if view.no_unread { 0 } else { shown.iter().filter(is_unread).count() as u64 }
     };
-    assert_eq!(view.unread, unread(None, view.member.read), "{id} in {talk}");
+    assert_eq!(view.unread, unread(None, view.read), "{id} in {talk}");
 
     let mut followed = 0;
     for thread in threads(world, id, Some(talk)) {
-        assert_eq!(thread.unread, unread(Some(thread.root), thread.read), "{id}: {thread:?}");
+        assert_eq!(
+            thread.unread,
+            unread(Some(Sequence(thread.root)), thread.read),
+            "{id}: {thread:?}"
+        );
         followed += if thread.following { thread.unread } else { 0 };
     }
     assert_eq!(view.thread_unread, followed, "{id} in {talk}");

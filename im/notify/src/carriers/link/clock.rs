@@ -1,4 +1,4 @@
-//! The only source of time and randomness in this crate.
+//! The only source of time and randomness of the carriers.
 
 use std::time::Duration;
 

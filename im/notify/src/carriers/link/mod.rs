@@ -38,7 +38,7 @@ const CARRIER_DOWN: Condition = Condition::new(
 /// The receipts and inbound texts of an SMPP or CMPP link. It ends when the link is closed.
 pub type Reports = mpsc::Receiver<(Report, Ack)>;
 
-/// Makes this crate's metrics visible before anything has happened.
+/// Makes the carriers' metrics visible before anything has happened.
 pub fn register_metrics() {
     metrics::counter!(FAULTS).increment(0);
 }

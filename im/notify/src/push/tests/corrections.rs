@@ -13,7 +13,7 @@ use state_chat::{
     domain::Chat,
     model::{
         Actor, Answer, ChatAction, ChatCommand, Content, GroupKind, MessageOptions, Query,
-        QueryKind,
+        QueryKind, Response,
         command::{ConversationAction, GroupAction, MessageAction, RelationAction, SettingsChange},
         message::RemovalReason,
     },
@@ -308,7 +308,8 @@ fn after_random_changes_the_last_badge_is_the_unread_total() {
             badge = world.accepted.last().map_or(badge, |push| push.badge);
 
             let query = Query { viewer: None, kind: QueryKind::Unread(user("bob")) };
-            let Ok(Answer::Unread(total)) = state_chat::query(&world.rows, world.now, &query)
+            let Ok(Answer::Response(Response::Unread(total))) =
+                state_chat::query(&world.rows, world.now, &query)
             else {
                 panic!("no total");
             };

@@ -1,6 +1,6 @@
 //! Rows in wire form.
 
-use im_core::{requests::output, wire::pb};
+use im_core::wire::pb;
 use platform_formats::{Kind, MediaType};
 use state_chat::{
     files::{Address, File, Part, Stored, Thumbnail, Usage, Variant},
@@ -8,6 +8,7 @@ use state_chat::{
         Content,
         message::{self, Preview},
     },
+    to_wire,
 };
 
 use super::Api;
@@ -24,7 +25,7 @@ pub(super) fn public(api: &Api, caller: &ChatCaller, file: &File) -> pb::FileInf
     };
     let Some((stored, original)) = file.stored().zip(file.original()) else { return info };
     let links = caller.links(&api.context.chat);
-    let mut content = output::content(&content(file, stored, original, &api.limits.get()));
+    let mut content = to_wire::content(&content(file, stored, original, &api.limits.get()));
     links.add_to_content(&mut content);
     pb::FileInfo {
         complete: true,

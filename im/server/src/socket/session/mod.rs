@@ -51,9 +51,8 @@ mod soft_state;
 
 use cluster_http::{Error, rate_limit::TokenBucket};
 use im_core::{
-    node_api::InFlight,
     requests::{self, FrameGuard, output},
-    resume_buffer::{Close, ResumeBuffer},
+    resume_buffer::{Close, InFlight, ResumeBuffer},
     wire::{
         PartialFrame,
         pb::{self, client_frame::Body, server_frame::Body as ServerBody},

@@ -149,12 +149,12 @@ async fn complete(
     links: &Links,
 ) -> Result<ServerBody, Error> {
     let response = match pending {
-        PendingReply::Question(answer) => output::answer(&*chat.answer(answer).await?, subject),
+        PendingReply::Question(answer) => chat.answer(answer).await?.into_response(),
         PendingReply::Change(reply) => {
             let reply = chat.reply(reply).await?;
             match then {
                 None => Some(output::reply(reply, subject)),
-                Some(query) => output::completed(&*chat.query(query).await?, &reply, subject),
+                Some(query) => output::completed(*chat.query(query).await?, &reply),
             }
         }
     };

@@ -2,16 +2,22 @@
 
 use std::sync::Arc;
 
+use im_core::wire::pb::{
+    server_frame::Body,
+    {self},
+};
 use proto::{
     im::{Account, Credential, Reject, account::AccountState},
     time::LogTime,
 };
 use reqwest::{Client, Method, Response, StatusCode};
 use serde_json::{Value, json};
-use state_chat::model::{
-    Answer, ChatReply, QueryKind,
-    command::{AccountAction, Actor, ChatAction},
-    query::Page,
+use state_chat::{
+    model::{
+        Answer, ChatReply, QueryKind,
+        command::{AccountAction, Actor, ChatAction},
+    },
+    to_wire,
 };
 
 use super::script::{Script, World, token};
@@ -74,13 +80,13 @@ fn accounts() -> Script {
                     None => Err(Reject::AccountNotFound { user: user.clone() }.into()),
                 })
             }
-            QueryKind::Account(_) => {
+            QueryKind::Account(user) => {
                 let account = Account { created_at: LogTime(5), ..Account::default() };
-                Some(Ok(Box::new(Answer::Account(account))))
+                let account = to_wire::account(user.as_str(), &account);
+                Some(Ok(Box::new(Answer::Response(Body::Account(account)))))
             }
             QueryKind::Friends(..) => {
-                let page = Page { rows: Vec::new(), more: false };
-                Some(Ok(Box::new(Answer::Friends(page))))
+                Some(Ok(Box::new(Answer::Response(Body::Friends(pb::Friends::default())))))
             }
             _ => None,
         }),

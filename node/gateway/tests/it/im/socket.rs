@@ -4,9 +4,10 @@ use std::{sync::Arc, time::Duration};
 
 use futures_util::SinkExt as _;
 use im_core::{
-    node_api::{NodeEvent, RequestError},
+    requests::RequestError,
     wire::pb::{self, client_frame, server_frame::Body},
 };
+use im_server::queue::NodeEvent;
 use proto::im::{
     Reject,
     account::AccountState,

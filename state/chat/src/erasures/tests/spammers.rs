@@ -108,7 +108,7 @@ fn nothing_of_a_disabled_spammer_stays_in_sight() {
     let relation =
         crate::query(&world.replica.rows, world.replica.at, &model::Query { viewer: None, kind });
     assert!(
-        matches!(relation, Ok(model::Answer::Relation(relation)) if relation.following.is_none())
+        matches!(relation, Ok(model::Answer::Response(model::Response::Relation(relation))) if !relation.following)
     );
 }
 

@@ -10,7 +10,7 @@ pub(crate) mod matcher;
 mod scan;
 pub(crate) mod source;
 
-use alloc::{boxed::Box, vec, vec::Vec};
+use alloc::{vec, vec::Vec};
 
 use proto::{
     im::{ConversationId, Reject, Sequence, UserId, reject::Part},
@@ -23,7 +23,7 @@ use super::{Reader, conversation, history::VisibleRange};
 use crate::{
     ChatRows, check, community, key,
     model::{
-        Answer, Body, Content, Message,
+        Body, Content, Message,
         limit::{PAGE_MAX, SEARCH_BYTES_MAX, SEARCH_ROWS_MAX},
         query::{Search, SearchCursor, SearchResults},
     },
@@ -70,10 +70,6 @@ pub fn search(
         ChatRows(view).add_details(Some(&search.user), conversation, message);
     }
     Ok(found)
-}
-
-pub(super) fn answer(reader: &Reader<'_>, search: &Search) -> Result<Answer, Reject> {
-    run(reader, search, SearchMethod::Scan).map(Box::new).map(Answer::Found)
 }
 
 fn run(

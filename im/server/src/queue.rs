@@ -1,46 +1,19 @@
-//! Interface between chat and the node: requests, replies and events.
+//! The two bounded queues between [`Chat`](crate::Chat) and the tasks of [`log`](crate::log).
 //!
-//! Requests use one bounded queue, and the node proposes commands in queue order. Events arrive
-//! over another bounded queue in log order. The gateway depends on neither the log nor the cluster.
+//! Requests go out by one, and commands are proposed in its order. Events arrive by the other, in
+//! the order of the log. Tests hold the far ends themselves, to play a node that is slow or fails.
 
 use bytes::Bytes;
-use cluster_http::Error;
-use proto::{id::NodeId, im::reject::Reject};
-use rooms_signal::node_api::NodeError;
+use im_core::{requests::RequestError, resume_buffer::InFlight, wire::PeerMessage};
+use proto::id::NodeId;
 use state_chat::model::{Answer, ChatCommand, ChatEvent, ChatReply, Query};
 use tokio::sync::{mpsc, oneshot};
-
-pub use super::resume_buffer::in_flight::InFlight;
 
 /// The queue towards the node.
 pub type Requests = mpsc::Sender<Request>;
 
 /// The queue from the node.
 pub type NodeEvents = mpsc::Receiver<NodeEvent>;
-
-/// Why there is no answer.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum RequestError {
-    /// The chat state machine rejected it; nothing was changed.
-    #[error(transparent)]
-    Rejected(#[from] Reject),
-    /// The node or cluster refused it; nothing was changed.
-    #[error(transparent)]
-    Refusal(#[from] NodeError),
-    /// The change was proposed, and it is not known whether it was made.
-    #[error("outcome unknown: the request may or may not have taken effect")]
-    Unknown,
-}
-
-impl From<RequestError> for Error {
-    fn from(refused: RequestError) -> Self {
-        match refused {
-            RequestError::Rejected(reject) => Self::Rejected(reject),
-            RequestError::Refusal(refusal) => Self::Refused(refusal),
-            RequestError::Unknown => Self::OutcomeUnknown,
-        }
-    }
-}
 
 /// Reply channel. Dropped without a reply if the node is stopping.
 pub type ReplySender<T> = oneshot::Sender<Result<T, RequestError>>;
@@ -88,14 +61,6 @@ pub enum Request {
     },
     /// Soft state for other nodes. May be lost.
     SendToPeer(PeerMessage),
-}
-
-/// Soft state between the gateways of a cluster: opaque to other components.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PeerMessage {
-    /// To which node; `None`: to all others.
-    pub to: Option<NodeId>,
-    pub frame: Bytes,
 }
 
 /// A command's reply, sent after its events are queued so that a client receives both at once.
