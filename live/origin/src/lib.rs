@@ -9,7 +9,8 @@
 //! [`rtmp`] publishers, players and pushes; [`rtsp`] camera pulls; `connect` outbound connections;
 //! [`supervisor`] retries and child processes; `request` a viewer's request; [`error`] HTTP errors;
 //! [`srt`] SRT publishers; [`TsPublisher`] and [`TsMonitor`] transport streams; [`failures`] what
-//! becomes a finding of the health.
+//! becomes a finding of the health; [`edge`] the link between an edge and its upstream; `clock` the
+//! origin's only clocks.
 
 pub mod clock;
 mod connect;

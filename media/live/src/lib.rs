@@ -6,6 +6,7 @@
 //! takes the recordings of streams into the library, [`failover`] switches between the inputs of a
 //! stream and its slate, and [`rerun`] plays assets as such an input. `audience` counts likes and
 //! chat messages for both kinds of recording. `aired` takes withdrawn slates and reruns out of HLS.
+//! [`renditions`] makes further qualities of a stream while they are watched.
 
 mod aired;
 mod audience;

@@ -1,4 +1,4 @@
-//! Tasks, templates and orchestrations.
+//! Tasks, templates and orchestrations, and the recording of web [`pages`].
 //!
 //! A task is a list of steps on one input. Every node follows the open tasks in the log, claims a
 //! step when it has a free slot, runs it in the sandbox, and commits its results together with its

@@ -6,7 +6,7 @@
 //! lost packets. HLS files and questions to the back end are plain requests. Behind a load
 //! balancer, each of these may reach another [`EdgeServer`].
 //!
-//! This crate has no access to the replicated log or the mesh.
+//! This module has no access to the replicated log or the mesh.
 //!
 //! Codemap: [`wire`] paths and messages; `server` the upstream's end; `uplink` the edge's end;
 //! [`splicer`] continues a stream from another upstream.

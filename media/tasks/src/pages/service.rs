@@ -9,11 +9,11 @@ use std::{
 
 use cluster_log::jobs::Runner;
 use cluster_mesh::Channel;
+use live_service::web_egress::WebEgresses;
 use media_library::api::{Endpoints, Error, LibraryCaller, MediaContext, Scope};
 use parking_lot::Mutex;
 use platform_runtime::spawn;
 use proto::error::ErrorCode;
-use rooms_signal::web_egress::WebEgresses;
 use tokio::{sync::Semaphore, time::timeout};
 use tokio_util::task::{AbortOnDropHandle, TaskTracker};
 

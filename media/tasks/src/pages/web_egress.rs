@@ -1,11 +1,11 @@
 //! LiveKit's web egress: a page recording under other names.
 
+use live_service::web_egress::{Answer, WebEgress, WebEgresses};
 use livekit_protocol as pb;
 use media_library::api::{id, invalid};
 use media_model::{FieldError, asset::NewAsset, unit::Seconds};
 use platform_auth::Claims;
 use proto::{error::ErrorCode, unit::Bitrate};
-use rooms_signal::web_egress::{Answer, WebEgress, WebEgresses};
 
 use crate::pages::{
     ID_PREFIX, NewPageRecording, PageAction, PageState,
