@@ -4,19 +4,17 @@ use alloc::{borrow::ToOwned as _, string::ToString as _, vec};
 
 use proto::im::{ConversationId, Role, UserId};
 use proto_chat::{self as pb, content::Kind};
+use state_machine::chat_files::{Address, Thumbnail, Variant};
 
 use super::{millis, names, or_empty};
-use crate::{
-    files::{Address, Thumbnail, Variant},
-    model::{
-        command::ScheduledMessage,
-        message::{
-            Attachment, Body, Content, File, Message, MessageOptions, Preview, Priority,
-            RemovalReason, SystemMessage,
-        },
-        query::SearchResults,
-        thread::ThreadSummary,
+use crate::model::{
+    command::ScheduledMessage,
+    message::{
+        Attachment, Body, Content, File, Message, MessageOptions, Preview, Priority, RemovalReason,
+        SystemMessage,
     },
+    query::SearchResults,
+    thread::ThreadSummary,
 };
 
 /// A message, of which only the tombstone is shown once it is gone.
