@@ -1,4 +1,4 @@
-//! The gateway's view of live streams.
+//! The handlers' view of live streams.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +25,7 @@ use crate::{
 /// Playback URLs returned for an egress are valid for a day; the caller can request new ones.
 const WATCHED_FOR_S: u64 = 86_400;
 
-/// The stream registry, as the gateway sees it.
+/// The stream registry, as the handlers see it.
 #[derive(Debug)]
 pub(crate) struct Streams {
     registry: StreamRegistry,

@@ -229,6 +229,23 @@ async fn log() -> LogClient {
     log
 }
 
+/// Brings a participant into a room of the log, with its tracks.
+pub(crate) async fn enter(log: &LogClient, room: &str, participant: room::Participant) {
+    use room::command::{ParticipantAction, RoomAction};
+
+    let submit = |action| log.submit::<Rooms>(&room::RoomCommand { room: room.into(), action });
+    let (room_sid, create) = ("RM_1".into(), Some(room::RoomSettings::default()));
+    let join = RoomAction::Join { room_sid, create, participant: Box::new(participant.clone()) };
+    submit(join).await.unwrap();
+
+    let tracks = participant.publications.into_values().map(Box::new);
+    let publishing = tracks.map(|publication| ParticipantAction::Publish { publication });
+    for action in [ParticipantAction::Activate].into_iter().chain(publishing) {
+        let identity = participant.identity.clone();
+        submit(RoomAction::Participant { identity, sid: None, action }).await.unwrap();
+    }
+}
+
 /// Reports as the worker of the only egress that it is live, and that its pushes timed out.
 pub(crate) async fn report_live(log: &LogClient) {
     let egress = log.state().egresses.egresses().next().unwrap().id.clone();

@@ -235,7 +235,7 @@ impl Control {
         }
     }
 
-    /// The participant is in the room: gives it a peer, answers the gateway, and subscribes it.
+    /// The participant is in the room: gives it a peer, answers the handler, and subscribes it.
     ///
     /// With `feeds`, the node itself injects the session's media, as for an ingress, and there is
     /// no WebRTC connection to wait for.
@@ -250,7 +250,7 @@ impl Control {
         let found = state.participant(&join.room, &join.identity);
         let found = found.filter(|who| who.sid == sid && who.node == self.log.node());
         let (Some(participant), Some(room)) = (found.cloned(), state.room(&join.room)) else {
-            // Replaced, removed or migrated before it was opened; the gateway sees the reply
+            // Replaced, removed or migrated before it was opened; the handler sees the reply
             // dropped.
             return;
         };

@@ -1,4 +1,4 @@
-//! The server API: calls become commands, answers are read from the state after them.
+//! The calls of the server API that need this node's sessions, and those that read rooms.
 
 use std::time::Duration;
 
@@ -15,7 +15,6 @@ use proto::{
 use rooms_signal::node_api::{AdminAnswer, AdminCall, NodeError, Reply, SessionEvent};
 
 use super::{Continuation, Control, other_nodes::DataMessage};
-use crate::mint;
 
 /// Retry delay after a failed readiness check.
 const READY_RETRY_AFTER: Duration = Duration::from_secs(1);
@@ -29,23 +28,21 @@ pub(super) enum PendingAnswer {
     Revoked(RoomName, Identity, RevokedTokens),
     /// That the participant is not found, if these tokens are revoked by then.
     RevokedAbsent(RoomName, Identity, RevokedTokens),
-    /// The room.
-    Room(RoomName),
-    /// The participant.
-    Participant(RoomName, Identity),
     /// The track, after its owner was notified.
     Muted { room: RoomName, track: TrackSid, muted: bool },
-    /// The participant, after a second change that belongs to the first.
-    Twice(Box<RoomCommand>, RoomName, Identity),
 }
 
 impl Control {
     pub(super) fn on_call(&mut self, call: AdminCall, reply: Reply<AdminAnswer>) {
         match call {
+            AdminCall::CatchUp => {
+                self.drain_log();
+                let _ = reply.send(Ok(AdminAnswer::Done));
+            }
             AdminCall::Ready => {
                 let _ = reply.send(self.readiness());
             }
-            // For reads the gateway has waited for the log, whose events this loop may not have
+            // For reads the handler has waited for the log, whose events this loop may not have
             // handled yet.
             AdminCall::ListRooms { names } => {
                 let state = self.log.state();
@@ -82,7 +79,14 @@ impl Control {
                 let room = self.room_within_meeting(room, &identity, revoke_before_s.is_some());
                 self.remove(room, identity, revoke_before_s, reply);
             }
-            call => self.on_changing_call(call, reply),
+            AdminCall::MuteTrack { room, identity, track, muted } => {
+                let action = ParticipantAction::SetMuted { track: track.clone(), muted };
+                let command = of_participant(room.clone(), identity, action);
+                self.submit(
+                    &command,
+                    call_then(PendingAnswer::Muted { room, track, muted }, reply),
+                );
+            }
         }
     }
 
@@ -248,15 +252,6 @@ impl Control {
         Err(NodeError::new(ErrorCode::OutcomeUnknown, message))
     }
 
-    fn on_changing_call(&self, call: AdminCall, reply: Reply<AdminAnswer>) {
-        let Some((command, then)) = room_call(call) else { return };
-        if let PendingAnswer::Twice(second, room, identity) = then {
-            let then = call_then(PendingAnswer::Participant(room, identity), reply);
-            return self.submit_both([command, *second], then);
-        }
-        self.submit_opening(command, call_then(then, reply));
-    }
-
     /// Revokes a removed participant's undated tokens, if the removal came through another node.
     pub(super) fn revoke_undated(&self, sid: &ParticipantSid) {
         let Some(session) = self.sessions.get(sid) else { return };
@@ -304,16 +299,6 @@ impl Control {
             PendingAnswer::RevokedAbsent(room, identity, tokens) => {
                 self.check_revoked(&room, &identity, tokens)?;
                 Err(self.not_found(room, identity))
-            }
-            PendingAnswer::Room(room) => self
-                .updates
-                .state()
-                .shown_room(&room)
-                .map(AdminAnswer::Room)
-                .ok_or_else(|| NodeError::from(Reject::RoomNotFound { room })),
-            PendingAnswer::Participant(room, identity)
-            | PendingAnswer::Twice(_, room, identity) => {
-                participant_of(self.rooms(), &room, &identity)
             }
             PendingAnswer::Muted { room, track, muted } => {
                 let found = self.rooms().track(&room, &track);
@@ -388,60 +373,6 @@ fn participant_of(
 fn revocation_refused(reject: Reject) -> NodeError {
     metrics::counter!("stoa_revocations_refused_total").increment(1);
     reject.into()
-}
-
-/// The command of a call about a room as a whole.
-fn room_call(call: AdminCall) -> Option<(RoomCommand, PendingAnswer)> {
-    match call {
-        AdminCall::CreateRoom { room, settings } => {
-            let action = RoomAction::Create { sid: mint::room_sid(), settings };
-            Some((RoomCommand { room: room.clone(), action }, PendingAnswer::Room(room)))
-        }
-        AdminCall::DeleteRoom { room } => {
-            Some((RoomCommand { room, action: RoomAction::Close }, PendingAnswer::Done))
-        }
-        AdminCall::UpdateRoomMetadata { room, metadata } => {
-            let action = RoomAction::SetMetadata { metadata };
-            Some((RoomCommand { room: room.clone(), action }, PendingAnswer::Room(room)))
-        }
-        call => participant_call(call),
-    }
-}
-
-/// The command of a call about one participant; `None` for calls that change nothing.
-fn participant_call(call: AdminCall) -> Option<(RoomCommand, PendingAnswer)> {
-    match call {
-        AdminCall::MuteTrack { room, identity, track, muted } => {
-            let action = ParticipantAction::SetMuted { track: track.clone(), muted };
-            let then = PendingAnswer::Muted { room: room.clone(), track, muted };
-            Some((of_participant(room, identity, action), then))
-        }
-        AdminCall::UpdateParticipant { room, identity, name, metadata, attributes, permission } => {
-            let action = ParticipantAction::Update { name, metadata, attributes, by_self: false };
-            let update = of_participant(room.clone(), identity.clone(), action);
-            let Some(permission) = permission else {
-                return Some((update, PendingAnswer::Participant(room, identity)));
-            };
-            let action = ParticipantAction::SetPermission { permission };
-            let second = of_participant(room.clone(), identity.clone(), action);
-            Some((update, PendingAnswer::Twice(Box::new(second), room, identity)))
-        }
-        AdminCall::UpdateSubscriptions { room, identity, tracks, subscribed } => {
-            let action = ParticipantAction::SetSubscribed { tracks, subscribed };
-            Some((of_participant(room, identity, action), PendingAnswer::Done))
-        }
-        AdminCall::CreateRoom { .. }
-        | AdminCall::DeleteRoom { .. }
-        | AdminCall::UpdateRoomMetadata { .. }
-        | AdminCall::Ready
-        | AdminCall::ListRooms { .. }
-        | AdminCall::ListParticipants { .. }
-        | AdminCall::Participant { .. }
-        | AdminCall::RemoveParticipant { .. }
-        | AdminCall::SendData { .. }
-        | AdminCall::ForwardParticipant { .. }
-        | AdminCall::MoveParticipant { .. } => None,
-    }
 }
 
 fn call_then(then: PendingAnswer, reply: Reply<AdminAnswer>) -> Continuation {

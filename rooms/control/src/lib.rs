@@ -1,10 +1,10 @@
-//! The control loop: one task that turns gateway requests into log commands, applied events into
+//! The control loop: one task that turns requests into log commands, applied events into
 //! shard commands and session notifications, and shard events into both.
 //!
 //! Room logic is in `state-rooms`, packet logic in `sfu-core`. The loop holds only state that can
 //! be rebuilt: each session's peer, each track's key, and the notifications sent.
 //!
-//! Codemap: `session` local participants; `requests` gateway requests; `applied` log events;
+//! Codemap: `session` local participants; `requests` requests; `applied` log events;
 //! `shards` media thread events; `media` media thread commands; `calls` the server API;
 //! `forward_participant` one speaker in several rooms;
 //! `notifications` fan-out to sessions; `roster_feed` and `pacing` that of large rooms;
@@ -85,7 +85,7 @@ pub use self::{
 };
 use self::{other_nodes::OtherNodes, relay::Relay, session::LocalParticipant, taps::Taps};
 
-/// Starts the loop, which runs until the gateway stops.
+/// Starts the loop, which runs until its queue of requests closes.
 #[must_use]
 pub fn start(parts: ControlParts) -> JoinHandle<()> {
     spawn::task(Control::run(parts))
@@ -99,7 +99,7 @@ pub struct ControlParts {
     pub shards: Vec<ShardHandle>,
     /// Events from the media threads.
     pub shard_events: sfu_shard::Events,
-    /// Requests from the gateway.
+    /// Requests from the handlers.
     pub requests: mpsc::Receiver<ControlLoopRequest>,
     /// The webhook sender.
     pub webhooks: Webhooks,
@@ -145,14 +145,14 @@ enum Continuation {
     None,
     /// What the session keeps under this number; see [`session_commands`].
     OfSession { session: ParticipantSid, number: u64 },
-    /// Open the session and answer the gateway.
+    /// Open the session and answer the handler.
     Join {
         join: Box<Join>,
         sid: ParticipantSid,
         reply: Reply<JoinedSession>,
         feeds: InjectedTrackSender,
     },
-    /// Restore the session and answer the gateway.
+    /// Restore the session and answer the handler.
     Migrate { migration: Box<Migration>, reply: Reply<JoinedSession> },
     /// Send the session the result of its update.
     Update { session: ParticipantSid, request: u32 },

@@ -25,7 +25,8 @@ use super::{
 };
 use crate::mint;
 
-/// A session answers to the sids of this many moves, of which its gateway may not have heard yet.
+/// A session answers to the sids of this many moves, of which its signalling task may not have
+/// heard yet.
 const FORMER_SIDS_MAX: usize = 8;
 
 /// A participant between two rooms.
@@ -182,7 +183,7 @@ impl Control {
                 let data = DataMessage { room: room.clone(), delivery, to, to_sids, payload };
                 let _room_has_closed = self.send_from_outside(data);
             }
-            // The gateway publishes them again when it hears of the move.
+            // The handler publishes them again when it hears of the move.
             SessionMessage::DataTracks(_) => {}
             message => {
                 if let Some(sid) = self.sid_after_move(former) {

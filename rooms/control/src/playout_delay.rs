@@ -32,8 +32,7 @@ impl Control {
 }
 
 fn playout_delay_of(RoomCommand { room, action }: &RoomCommand) -> Option<RoomCommand> {
-    let (RoomAction::Create { sid, settings }
-    | RoomAction::Forward { room_sid: sid, settings, .. }
+    let (RoomAction::Forward { room_sid: sid, settings, .. }
     | RoomAction::Join { room_sid: sid, create: Some(settings), .. }) = action
     else {
         return None;

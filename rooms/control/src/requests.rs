@@ -1,4 +1,4 @@
-//! Handlers for gateway requests: joins and signalling messages.
+//! The requests of handlers: joins and signalling messages.
 
 use std::collections::BTreeMap;
 
@@ -43,7 +43,7 @@ impl Control {
             }
             ControlLoopRequest::Validate { room, identity, grant, token, reply } => {
                 let checked = self.check_token(&room, &identity, Some(&token));
-                // The gateway may have given up meanwhile; then the reply is dropped.
+                // The handler may have given up meanwhile; then the reply is dropped.
                 let _ = reply.send(checked.and_then(|()| self.check_join(&room, identity, *grant)));
             }
             ControlLoopRequest::Session { session, message } => self.on_message(&session, message),
@@ -69,7 +69,7 @@ impl Control {
     }
 
     /// Refuses a join whose token is revoked, and that of a banned ingress. An encoder brings no
-    /// token by which the gateway could have refused it.
+    /// token by which the handler could have refused it.
     pub(super) fn check_entry(&self, join: &Join) -> Result<(), NodeError> {
         let is_ingress = join.grant.kind == ParticipantKind::Ingress;
         if is_ingress && self.log.state().is_kept_out(&join.room, &join.identity) {

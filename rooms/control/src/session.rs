@@ -170,7 +170,7 @@ impl Uplink {
             .collect()
     }
 
-    /// Takes every announced publication that the last offer carries. The gateway has already found
+    /// Takes every announced publication that the last offer carries. The handler has already found
     /// out which announcement a section stands for.
     pub(crate) fn bindable(&mut self) -> Vec<(Mid, String, Publication)> {
         let free = self.offered.iter().filter(|(mid, _)| !self.bound.contains_key(*mid));

@@ -78,9 +78,9 @@ const fn outlasts_move(action: &ParticipantAction) -> bool {
         | ParticipantAction::SetMuted { .. }
         | ParticipantAction::UpdateTrack { .. }
         | ParticipantAction::SetAudience { .. } => true,
-        // An arrival activates the session, and its gateway publishes the data tracks again.
-        // Subscriptions are to the old room's tracks. A participant whose session has left
-        // meanwhile is removed from the new room as an orphan.
+        // An arrival activates the session, and its signalling task publishes the data tracks
+        // again. Subscriptions are to the old room's tracks. A participant whose session
+        // has left meanwhile is removed from the new room as an orphan.
         ParticipantAction::Activate
         | ParticipantAction::DataTracks(_)
         | ParticipantAction::SetSubscribed { .. }

@@ -48,7 +48,7 @@ impl Control {
         }
     }
 
-    /// Ends sessions whose gateway task is gone and sent no leave.
+    /// Ends sessions whose signalling task is gone and sent no leave.
     fn end_abandoned_sessions(&mut self) {
         let abandoned = self.sessions.values().filter(|session| session.events.is_closed());
         for sid in abandoned.map(|session| session.sid.clone()).collect::<Vec<_>>() {

@@ -11,11 +11,12 @@
 //! [`cluster_http::endpoint`] says how a route is declared.
 //!
 //! Codemap: `part`; `config`; [`RoomsApi`] the state that other parts share, the check of
-//! admission, and the wait for tracks; `links` what calls need of those parts, and `state` both
-//! together; `livekit` signalling, and `sessions` its registry; [`whip`]; `server_api`;
-//! `dev_tokens` for `--dev`. The REST routes: `admissions` locks, waiting rooms, invite links and
-//! breakout rooms; `agents` the list of their jobs, and `agent_workers` who runs those; `board`
-//! whiteboards; `call_history`; `notes` pinned notes; `polls`; `private_messages`.
+//! admission, the changes that go straight to the log, and the wait for tracks; `links` what calls
+//! need of those parts, and `state` both together; `livekit` signalling, and `sessions` its
+//! registry; [`whip`]; `server_api`; `dev_tokens` for `--dev`. The REST routes: `admissions` locks,
+//! waiting rooms, invite links and breakout rooms; `agents` the list of their jobs, and
+//! `agent_workers` who runs those; `board` whiteboards; `call_history`; `notes` pinned notes;
+//! `polls`; `private_messages`.
 
 mod admissions;
 pub mod agent_workers;

@@ -1,7 +1,7 @@
 //! What edges need of this service. Their protocol is in `live-origin`.
 //!
 //! Codemap: `list` the edges of a cluster, for operators; `playback` the streams of an edge, as its
-//! gateway sees them.
+//! handlers see them.
 
 mod list;
 mod playback;

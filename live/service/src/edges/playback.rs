@@ -1,4 +1,4 @@
-//! The gateway's view of an edge's streams: WHEP viewers, and nothing else.
+//! The handlers' view of an edge's streams: WHEP viewers, and nothing else.
 
 use std::path::Path;
 

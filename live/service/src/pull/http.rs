@@ -56,7 +56,7 @@ impl FromRef<Api> for Authenticator {
     }
 }
 
-/// `POST /v1/streams` and `DELETE /v1/streams/{stream}`; the gateway serves the listing.
+/// `POST /v1/streams` and `DELETE /v1/streams/{stream}`; `routes` serves the listing.
 pub(crate) fn endpoints(pulls: Pulls, auth: Authenticator) -> Endpoints<()> {
     Endpoints::default().serve(BEGIN, begin).serve(END, end).with_state(Api { pulls, auth })
 }

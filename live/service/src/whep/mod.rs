@@ -253,7 +253,7 @@ async fn dispatch(mut events: Events, whep: Whep, out: mpsc::Sender<(ShardId, Sh
     }
 }
 
-/// A refusal of the registry, for the gateway.
+/// A refusal of the registry, for the handlers.
 pub(crate) fn refusal_of(refused: StreamError) -> NodeError {
     let (code, retry) = match refused {
         StreamError::Denied(denied) => (denied.code_or(ErrorCode::StreamDenied), Retry::Never),
@@ -270,7 +270,7 @@ pub(crate) fn refusal_of(refused: StreamError) -> NodeError {
     NodeError { code, message: refused.to_string(), retry }
 }
 
-/// A client of the gateway, for the registry.
+/// A client of a handler, for the registry.
 pub(crate) fn visit<'a>(
     protocol: Protocol,
     stream: &'a StreamName,

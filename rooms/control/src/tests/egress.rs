@@ -51,9 +51,6 @@ async fn those_in_a_room_are_told_while_participants_outside_can_watch() {
     assert!(house.join("bob").await.joined.room.recording, "who comes later, too");
     let listed = house.call(AdminCall::ListRooms { names: Vec::new() }).await;
     assert!(matches!(&listed, Ok(AdminAnswer::Rooms(rooms)) if rooms[0].recording), "{listed:?}");
-    let update = AdminCall::UpdateRoomMetadata { room: room(), metadata: "agenda".into() };
-    let updated = house.call(update).await;
-    assert!(matches!(&updated, Ok(AdminAnswer::Room(room)) if room.recording), "{updated:?}");
     submit(EgressAction::Stop).await.unwrap();
     ada.hears(reported(false)).await;
 }

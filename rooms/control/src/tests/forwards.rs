@@ -26,15 +26,7 @@ async fn removal_from_the_destination_leaves_the_session_and_the_tokens_alone() 
     let revoked = state.rooms.revoked_tokens(&"lounge".into(), &"ada".into());
     assert_eq!(revoked, RevokedTokens::default());
 
-    let update = AdminCall::UpdateParticipant {
-        room: room(),
-        identity: "ada".into(),
-        name: None,
-        metadata: None,
-        attributes: [].into(),
-        permission: Some(Permission { can_publish: false, ..Permission::default() }),
-    };
-    house.call(update).await.unwrap();
+    house.update_ada(None, Permission { can_publish: false, ..Permission::default() }).await;
     ada.hears(|event| matches!(event, SessionEvent::Permission(_)).then_some(())).await;
 }
 

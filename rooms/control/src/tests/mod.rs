@@ -1,4 +1,4 @@
-//! Control loop tests with real shards on loopback, driven through the gateway's request queue.
+//! Control loop tests with real shards on loopback, driven through its request queue.
 
 mod absent;
 mod egress;
@@ -23,7 +23,7 @@ use proto::{
     media::{Codec, Delivery, MediaKind, Source},
     room::{
         LeaveReason, Participant, Publication, RoomCommand, RoomSettings,
-        command::{RoomAction, TokenDates},
+        command::{ParticipantAction, RoomAction, TokenDates},
     },
     time::LogTime,
 };
@@ -33,7 +33,7 @@ use rooms_signal::node_api::{
 };
 use rooms_webhooks::Webhooks;
 use sfu_shard::api::{ShardConfig, ShardEvent, Timeouts};
-use state_machine::rooms::Rooms;
+use state_machine::rooms::{RoomTransactions, Rooms};
 use state_registry::DOMAINS;
 use tokio::sync::{mpsc, oneshot, watch};
 
@@ -216,6 +216,23 @@ impl House {
         self.requests.send(request).await.unwrap();
     }
 
+    /// Changes a room as the server API does.
+    async fn change(&self, room: RoomName, actions: impl IntoIterator<Item = RoomAction>) {
+        let of_room = |action| RoomCommand { room: room.clone(), action };
+        let commands: Vec<_> = actions.into_iter().map(of_room).collect();
+        self.log.submit::<RoomTransactions>(&commands).await.unwrap();
+        self.call(AdminCall::CatchUp).await.unwrap();
+    }
+
+    /// Gives Ada a permission, and a new name if there is one.
+    async fn update_ada(&self, name: Option<&str>, permission: Permission) {
+        let (name, attributes) = (name.map(str::to_owned), BTreeMap::new());
+        let update = ParticipantAction::Update { name, metadata: None, attributes, by_self: false };
+        let actions = [update, ParticipantAction::SetPermission { permission }];
+        let of_ada = |action| RoomAction::Participant { identity: "ada".into(), sid: None, action };
+        self.change(room(), actions.map(of_ada)).await;
+    }
+
     async fn call(&self, call: AdminCall) -> Result<AdminAnswer, NodeError> {
         let (reply, answer) = oneshot::channel();
         self.requests.send(ControlLoopRequest::Api { call, reply }).await.unwrap();
@@ -370,7 +387,7 @@ async fn who_was_removed_comes_back_with_a_newer_token_alone() {
         let refusal = join(refused.0, refused.1).await.unwrap_err();
         assert_eq!(refusal.code, ErrorCode::TokenExpired, "{refusal}");
         join(welcome.0, welcome.1).await.unwrap();
-        house.call(AdminCall::DeleteRoom { room: room() }).await.unwrap();
+        house.change(room(), [RoomAction::Close]).await;
         assert!(join(refused.0, refused.1).await.is_err(), "nor does the next room let her in");
     }
 }
@@ -467,7 +484,7 @@ async fn a_track_cannot_pass_under_a_source_of_the_other_kind() {
 async fn a_full_room_is_known_before_the_join() {
     let house = house();
     let settings = RoomSettings { participants_max: 1, ..RoomSettings::default() };
-    house.call(AdminCall::CreateRoom { room: room(), settings }).await.unwrap();
+    house.change(room(), [RoomAction::Create { sid: "RM_1".into(), settings }]).await;
     let validate = async |identity: &str| {
         let (reply, answer) = oneshot::channel();
         let token = TokenDates { issued_at_s: None, expires_at_s: 0 };
@@ -487,17 +504,8 @@ async fn changed_rights_are_told_to_the_one_they_concern() {
     let house = house();
     let mut ada = house.join("ada").await;
     let permission = Permission { can_publish: false, ..Permission::default() };
-    let update = AdminCall::UpdateParticipant {
-        room: room(),
-        identity: "ada".into(),
-        name: Some("Ada L.".to_owned()),
-        metadata: None,
-        attributes: BTreeMap::new(),
-        permission: Some(permission.clone()),
-    };
-    let Ok(AdminAnswer::Participant(updated)) = house.call(update).await else {
-        panic!("the participant is there");
-    };
+    house.update_ada(Some("Ada L."), permission.clone()).await;
+    let updated = house.log.state().rooms.participant(&room(), &"ada".into()).cloned().unwrap();
     assert_eq!((updated.name.as_str(), &updated.permission), ("Ada L.", &permission));
     let reported = ada
         .hears(|event| match event {
@@ -549,8 +557,7 @@ async fn a_session_that_does_not_drain_its_events_is_ended_and_others_go_on() {
     let slow = house.join("slow").await;
     let mut ada = house.join("ada").await;
     for turn in 0..200 {
-        let call = AdminCall::UpdateRoomMetadata { room: room(), metadata: format!("turn {turn}") };
-        house.call(call).await.unwrap();
+        house.change(room(), [RoomAction::SetMetadata { metadata: format!("turn {turn}") }]).await;
         ada.hears(|event| matches!(event, SessionEvent::Room(_)).then_some(())).await;
     }
     let found = house.call(AdminCall::Participant { room: room(), identity: "slow".into() }).await;

@@ -1,6 +1,9 @@
 //! Tests of moving participants between rooms.
 
-use proto::{error::ErrorCode, room::RoomSettings};
+use proto::{
+    error::ErrorCode,
+    room::{RoomSettings, command::RoomAction},
+};
 use rooms_signal::node_api::{AdminCall, SessionEvent};
 use state_calls::admissions::{AdmissionAction, AdmissionCommand, Admissions, Breakout};
 
@@ -34,7 +37,7 @@ async fn a_moved_participant_is_in_the_other_room_under_a_new_sid() {
 async fn any_node_moves_a_participant_and_a_full_room_leaves_it_where_it_was() {
     let house = house_with(with_somebody_elsewhere(ELSEWHERE));
     let settings = RoomSettings { participants_max: 1, ..RoomSettings::default() };
-    house.call(AdminCall::CreateRoom { room: "lounge".into(), settings }).await.unwrap();
+    house.change("lounge".into(), [RoomAction::Create { sid: "RM_2".into(), settings }]).await;
     let ada = house.join("ada").await;
     house.call(to_lounge("eve")).await.unwrap();
     assert_eq!(house.call(to_lounge("ada")).await.unwrap_err().code, ErrorCode::RoomFull);

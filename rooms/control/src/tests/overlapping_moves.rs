@@ -11,7 +11,7 @@ use proto::{
         command::{ParticipantAction, RoomAction},
     },
 };
-use rooms_signal::node_api::{AdminCall, SessionEvent, SessionMessage};
+use rooms_signal::node_api::{SessionEvent, SessionMessage};
 use state_machine::rooms::RoomTransactions;
 use tokio::{sync::oneshot, time::timeout};
 
@@ -64,15 +64,7 @@ async fn a_change_that_overtakes_a_move_arrives_with_the_participant() {
     let _ada = house.join("ada").await;
     let seen = house.participant(&room(), "ada");
     let parked = Permission { can_subscribe: false, ..Permission::default() };
-    let update = AdminCall::UpdateParticipant {
-        room: room(),
-        identity: "ada".into(),
-        name: Some("Parked".to_owned()),
-        metadata: None,
-        attributes: BTreeMap::new(),
-        permission: Some(parked.clone()),
-    };
-    house.call(update).await.unwrap();
+    house.update_ada(Some("Parked"), parked.clone()).await;
 
     house.move_from_elsewhere(seen, room(), lounge());
     let arrived = house.participant(&lounge(), "ada");

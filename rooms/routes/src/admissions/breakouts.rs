@@ -198,10 +198,12 @@ async fn assign(
 
     // A second tab would otherwise stay in the former room.
     let move_from = |room: &RoomName, who: &Participant| {
-        (*room != destination && !who.kind.is_forwarded()).then(|| AdminCall::MoveParticipant {
-            room: room.clone(),
-            identity: identity.clone(),
-            destination: destination.clone(),
+        (*room != destination && !who.kind.is_forwarded()).then(|| {
+            overtaking_moves::Step::Call(AdminCall::MoveParticipant {
+                room: room.clone(),
+                identity: identity.clone(),
+                destination: destination.clone(),
+            })
         })
     };
     overtaking_moves::call_wherever(&api, &admission.room, &identity, &move_from).await?;

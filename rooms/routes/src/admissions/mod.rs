@@ -26,6 +26,7 @@ use state_calls::admissions::{
 use state_machine::meeting::Whereabouts;
 
 pub use self::links::{AccountKnock, knock_as_account, sign_link};
+use self::overtaking_moves::Step;
 use crate::RoomsApi;
 
 /// Most people in the list of those who are kept out. Hosts' pages ask for it every few seconds.
@@ -160,29 +161,26 @@ fn check_can_be_muted(api: &RoomsApi, room: &RoomName, identity: &Identity) -> R
     Ok(())
 }
 
-/// The call that carries out a decision about somebody who is in a room, if it takes one.
+/// The step that carries out a decision about somebody who is in a room, if it takes one.
 fn enforcement(
     room: &RoomName,
     participant: &Participant,
     admitted: Option<bool>,
     muted: Option<bool>,
-) -> Option<AdminCall> {
+) -> Option<Step> {
     let room = room.clone();
-    let identity = participant.identity.clone();
     if admitted == Some(false) {
-        return Some(AdminCall::RemoveParticipant { room, identity, revoke_before_s: None });
+        let identity = participant.identity.clone();
+        return Some(Step::Call(AdminCall::RemoveParticipant {
+            room,
+            identity,
+            revoke_before_s: None,
+        }));
     }
 
     let muted = muted.filter(|_| !participant.kind.is_forwarded())?;
     let change = if muted { admissions::without_sound } else { admissions::with_sound };
-    Some(AdminCall::UpdateParticipant {
-        room,
-        identity,
-        name: None,
-        metadata: None,
-        attributes: [].into(),
-        permission: Some(change(&participant.permission)),
-    })
+    Some(Step::Permit(room, change(&participant.permission)))
 }
 
 /// Admits an administrator of a room who is not kept out of it. A host may be kept out by a

@@ -6,7 +6,7 @@
 //! sends it only after that. Messages between nodes may be lost, and two leaders may offer one job:
 //! then an offer is repeated or comes to nothing, but no job runs twice.
 //!
-//! The gateway has the sockets. It passes on what workers say as [`Report`]s, and sends them
+//! `livekit::agents` has the sockets. It passes on what workers say as [`Report`]s, and sends them
 //! [`Order`]s.
 //!
 //! Codemap: `service` the task of a node; `host` one of its workers; `scheduler` the leader's

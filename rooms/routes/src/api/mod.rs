@@ -3,6 +3,7 @@
 pub(crate) mod admission;
 mod arrivals;
 mod back_end_rpcs;
+pub(crate) mod changes;
 mod stream_keys;
 
 use std::{ops::Deref, sync::Arc};

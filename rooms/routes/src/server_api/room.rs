@@ -13,19 +13,19 @@ use prost::Message as _;
 use proto::{
     error::ErrorCode,
     id::{Identity, ParticipantSid, RoomName},
-    room::Participant,
+    room::{
+        Participant, Reject,
+        command::{ParticipantAction, RoomAction},
+    },
 };
 use rooms_signal::{
     livekit::{convert, unknown_enums},
     node_api::{AdminAnswer, AdminCall, NodeError},
 };
-use state_calls::{
-    admissions::{AdmissionAction, AdmissionCommand, Admissions},
-    agents::{self, Agents},
-};
+use state_calls::admissions::{AdmissionAction, AdmissionCommand, Admissions};
 
 use super::{Rpc, deduplicate::RecentNonces};
-use crate::livekit::agents::dispatch;
+use crate::{api::changes::shown_room, livekit::agents::dispatch};
 
 /// Larger times since 1970 are milliseconds by mistake: this is the year 5138.
 const SECONDS_MAX: i64 = 100_000_000_000;
@@ -70,17 +70,9 @@ impl Rpc<'_> {
         };
         let settings = convert::room_settings(&request, &shared.config.rooms.get().defaults);
 
-        if !request.agents.is_empty() {
-            let specs = dispatch::specs("agents", request.agents)?;
-            let opening = Some(dispatch::opening(settings.clone()));
-            let command =
-                agents::AgentCommand::EnsureDispatches { room: room.clone(), opening, specs };
-            shared.submit::<Agents>(&command).await?;
-        }
-        let room = match self.ask(AdminCall::CreateRoom { room, settings }).await? {
-            AdminAnswer::Room(room) => room,
-            other => return unexpected(&other),
-        };
+        let agents = dispatch::specs("agents", request.agents)?;
+        let room = shared.open_room(&room, dispatch::opening(settings), agents).await?;
+        // A command of its own, because the room stays open if its egress is refused.
         if let Some(auto) = auto_egress {
             shared
                 .links
@@ -122,11 +114,8 @@ impl Rpc<'_> {
         self.caller.require_reach(&room)?;
 
         let shared = self.shared;
-        let call = AdminCall::DeleteRoom { room: room.clone() };
-        shared.await_subject(&call).await;
-        match shared.rooms.call(call).await {
-            Ok(AdminAnswer::Done) => {}
-            Ok(other) => return unexpected(&other),
+        match shared.change_room(&room, vec![RoomAction::Close]).await {
+            Ok(_) => {}
             Err(error) if error.code == ErrorCode::RoomNotFound && self.has_admission(&room) => {
                 let command = AdmissionCommand { room, action: AdmissionAction::EndMeeting };
                 shared.submit::<Admissions>(&command).await?;
@@ -156,7 +145,12 @@ impl Rpc<'_> {
     async fn participant(&self, request: pb::RoomParticipantIdentity) -> Outcome {
         let room = self.administered(&request.room)?;
         let identity = identity(&request.identity)?;
-        self.describe(AdminCall::Participant { room, identity }).await
+        match self.ask(AdminCall::Participant { room, identity }).await? {
+            AdminAnswer::Participant(found) => {
+                self.form.write_as(Shape::Participant, &info(&found))
+            }
+            other => unexpected(&other),
+        }
     }
 
     async fn remove_participant(&self, request: pb::RoomParticipantIdentity) -> Outcome {
@@ -224,15 +218,17 @@ impl Rpc<'_> {
         let written = request.attributes.into_iter().collect();
         let attributes = self.shared.links.attributes.writable(&room, &identity, written).await?;
         let given = |text: String| (!text.is_empty()).then_some(text);
-        let call = AdminCall::UpdateParticipant {
-            room,
-            identity,
-            name: given(request.name),
-            metadata: given(request.metadata),
-            attributes,
-            permission,
-        };
-        self.describe(call).await
+        let (name, metadata) = (given(request.name), given(request.metadata));
+        let mut actions =
+            vec![ParticipantAction::Update { name, metadata, attributes, by_self: false }];
+        actions
+            .extend(permission.map(|permission| ParticipantAction::SetPermission { permission }));
+
+        let state = self.shared.change_participant(&room, &identity, actions).await?;
+        let updated = state.rooms.participant(&room, &identity);
+        let updated =
+            updated.ok_or_else(|| NodeError::from(Reject::ParticipantNotFound { identity }))?;
+        self.form.write_as(Shape::Participant, &info(updated))
     }
 
     async fn update_subscriptions(&self, request: pb::UpdateSubscriptionsRequest) -> Outcome {
@@ -243,9 +239,9 @@ impl Rpc<'_> {
         let tracks = request.track_sids.iter().chain(named).map(|sid| track_sid(sid));
         let tracks = tracks.collect::<Result<BTreeSet<_>, _>>()?;
         within(tracks.len(), "track_sids")?;
-        let subscribed = request.subscribe;
-        let call = AdminCall::UpdateSubscriptions { room, identity, tracks, subscribed };
-        self.done(call, &pb::UpdateSubscriptionsResponse {}).await
+        let action = ParticipantAction::SetSubscribed { tracks, subscribed: request.subscribe };
+        self.shared.change_participant(&room, &identity, vec![action]).await?;
+        self.form.write(&pb::UpdateSubscriptionsResponse {})
     }
 
     async fn send_data(&self, request: pb::SendDataRequest, nonces: &RecentNonces) -> Outcome {
@@ -270,11 +266,9 @@ impl Rpc<'_> {
 
     async fn update_room_metadata(&self, request: pb::UpdateRoomMetadataRequest) -> Outcome {
         let room = self.administered(&request.room)?;
-        let metadata = request.metadata;
-        match self.ask(AdminCall::UpdateRoomMetadata { room, metadata }).await? {
-            AdminAnswer::Room(room) => self.form.write_as(Shape::Room, &convert::room(&room)),
-            other => unexpected(&other),
-        }
+        let action = RoomAction::SetMetadata { metadata: request.metadata };
+        let state = self.shared.change_room(&room, vec![action]).await?;
+        self.form.write_as(Shape::Room, &convert::room(&shown_room(&state, &room)?))
     }
 
     async fn move_participant(&self, request: pb::MoveParticipantRequest) -> Outcome {
@@ -316,16 +310,6 @@ impl Rpc<'_> {
     ) -> Outcome {
         match self.ask(call).await? {
             AdminAnswer::Done => self.form.write(reply),
-            other => unexpected(&other),
-        }
-    }
-
-    /// Makes a call that is answered by a participant.
-    async fn describe(&self, call: AdminCall) -> Outcome {
-        match self.ask(call).await? {
-            AdminAnswer::Participant(participant) => {
-                self.form.write_as(Shape::Participant, &info(&participant))
-            }
             other => unexpected(&other),
         }
     }

@@ -7,12 +7,15 @@ use proto::{
     grant::Grant,
     id::{Identity, ParticipantSid, RoomName, TrackSid},
     media::Mid,
-    room::{Device, LeaveReason, Participant, RoomSettings, command::TokenDates},
+    room::{
+        Device, LeaveReason, Participant, RoomSettings,
+        command::{ParticipantAction, TokenDates},
+    },
 };
 use rooms_signal::{
     node_api::{
-        AdminCall, ControlLoopRequest, Join, JoinedSession, Pc, PublishIntent, RosterEntry,
-        SessionEvent, SessionMessage,
+        ControlLoopRequest, Join, JoinedSession, Pc, PublishIntent, RosterEntry, SessionEvent,
+        SessionMessage,
     },
     whip::{
         offer::{Offer, ice_of, restarted},
@@ -405,10 +408,9 @@ impl WhipResource {
                 continue;
             }
             tracing::debug!(participant = %self.sid, ?tracks, subscribed, "viewer's track selection changed");
-            // As a call, because it is answered when it is done: the offer must come after it.
-            let (room, identity) = (self.room.clone(), identity.clone());
-            let call = AdminCall::UpdateSubscriptions { room, identity, tracks, subscribed };
-            self.shared.rooms.call(call).await?;
+            // Not as a message of the session, because the offer must come after it is done.
+            let action = ParticipantAction::SetSubscribed { tracks, subscribed };
+            self.shared.change_participant(&self.room, &identity, vec![action]).await?;
         }
         if let Some(viewer) = &mut self.viewer
             && viewer.chosen != wanted

@@ -27,7 +27,7 @@ pub(super) struct SessionHandle {
     pub(super) commands: mpsc::Sender<WhipCommand>,
 }
 
-/// Every session of this gateway.
+/// Every session of this node.
 #[derive(Debug, Default)]
 pub(super) struct SessionTable {
     sessions: Mutex<HashMap<String, SessionHandle>>,

@@ -1,30 +1,23 @@
 //! Administrative API calls to the node, and their responses.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use bytes::Bytes;
 use proto::{
-    grant::Permission,
     id::{Identity, ParticipantSid, RoomName, TrackSid},
     media::Delivery,
-    room::{Participant, Publication, Room, RoomSettings},
+    room::{Participant, Publication, Room},
 };
 
-/// A call of an administrator or back end.
+/// A call of an administrator or back end that the control loop answers. One that only changes a
+/// room goes straight to the log instead.
 #[derive(Debug)]
 pub enum AdminCall {
-    /// Opens a room, or finds the open one. Answer: [`AdminAnswer::Room`].
-    CreateRoom {
-        room: RoomName,
-        /// What to open it with.
-        settings: RoomSettings,
-    },
+    /// Is answered when the loop has handled all commands that this node has applied. Answer:
+    /// [`AdminAnswer::Done`].
+    CatchUp,
     /// Whether the node can take new sessions; refused if not. Answer: [`AdminAnswer::Done`].
     Ready,
     /// Lists open rooms; empty: all. Answer: [`AdminAnswer::Rooms`].
     ListRooms { names: Vec<RoomName> },
-    /// Closes a room. Answer: [`AdminAnswer::Done`].
-    DeleteRoom { room: RoomName },
     /// Lists a room's participants. Answer: [`AdminAnswer::Participants`].
     ListParticipants { room: RoomName },
     /// Finds one participant. Answer: [`AdminAnswer::Participant`].
@@ -50,35 +43,6 @@ pub enum AdminCall {
         track: TrackSid,
         /// The new state.
         muted: bool,
-    },
-    /// Changes a participant. Answer: [`AdminAnswer::Participant`].
-    UpdateParticipant {
-        room: RoomName,
-        /// The participant's identity.
-        identity: Identity,
-        /// New name, if any.
-        name: Option<String>,
-        /// New metadata, if any.
-        metadata: Option<String>,
-        /// Attributes to set; empty values delete.
-        attributes: BTreeMap<String, String>,
-        /// New rights, if any.
-        permission: Option<Permission>,
-    },
-    /// Subscribes a participant to tracks or takes them away. Answer: [`AdminAnswer::Done`].
-    UpdateSubscriptions {
-        room: RoomName,
-        /// The participant's identity.
-        identity: Identity,
-        tracks: BTreeSet<TrackSid>,
-        /// The new state.
-        subscribed: bool,
-    },
-    /// Replaces a room's metadata. Answer: [`AdminAnswer::Room`].
-    UpdateRoomMetadata {
-        room: RoomName,
-        /// The new metadata.
-        metadata: String,
     },
     /// Sends data to participants. Answer: [`AdminAnswer::Done`].
     SendData {
@@ -116,8 +80,6 @@ pub enum AdminCall {
 pub enum AdminAnswer {
     /// Done.
     Done,
-    /// A room.
-    Room(Room),
     /// Rooms.
     Rooms(Vec<Room>),
     /// A participant.

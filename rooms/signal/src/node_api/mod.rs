@@ -51,7 +51,7 @@ pub type Requests = mpsc::Sender<ControlLoopRequest>;
 /// Reply channel. Dropped without a reply if the node is stopping.
 pub type Reply<T> = oneshot::Sender<Result<T, NodeError>>;
 
-/// A request from the gateway to the node.
+/// A request from a handler to the control loop.
 #[derive(Debug)]
 pub enum ControlLoopRequest {
     /// A participant joins.

@@ -1,4 +1,4 @@
-//! The operator's rules for rooms, which the gateway and the node share.
+//! The operator's rules for rooms, which the handlers and the control loop share.
 
 use proto::room::RoomSettings;
 

@@ -21,14 +21,10 @@ fn answer(call: &AdminCall) -> Result<AdminAnswer, NodeError> {
         ada
     };
     Ok(match call {
-        AdminCall::CreateRoom { room, .. } | AdminCall::UpdateRoomMetadata { room, .. } => {
-            AdminAnswer::Room(testing::room(room.as_str()))
-        }
-        AdminCall::Ready => AdminAnswer::Done,
         AdminCall::ListRooms { .. } => AdminAnswer::Rooms(vec![testing::room("a")]),
-        AdminCall::DeleteRoom { .. }
+        AdminCall::Ready
+        | AdminCall::CatchUp
         | AdminCall::RemoveParticipant { .. }
-        | AdminCall::UpdateSubscriptions { .. }
         | AdminCall::SendData { .. }
         | AdminCall::ForwardParticipant { .. }
         | AdminCall::MoveParticipant { .. } => AdminAnswer::Done,
@@ -40,15 +36,14 @@ fn answer(call: &AdminCall) -> Result<AdminAnswer, NodeError> {
                 retry: Retry::Never,
             });
         }
-        AdminCall::Participant { .. } | AdminCall::UpdateParticipant { .. } => {
-            AdminAnswer::Participant(Box::new(ada()))
-        }
+        AdminCall::Participant { .. } => AdminAnswer::Participant(Box::new(ada())),
         AdminCall::MuteTrack { .. } => AdminAnswer::Track(Box::new(camera())),
     })
 }
 
 struct Api {
     url: String,
+    log: cluster_log::LogClient,
     calls: Calls,
     client: reqwest::Client,
 }
@@ -57,7 +52,7 @@ impl Api {
     async fn new() -> Self {
         let served = testing::serve(testing::config()).await;
         let calls = testing::answer_calls(served.requests, answer);
-        Self { url: served.url, calls, client: reqwest::Client::new() }
+        Self { url: served.url, log: served.log, calls, client: reqwest::Client::new() }
     }
 
     async fn post(&self, path: &str, token: &str, kind: &str, body: Vec<u8>) -> reqwest::Response {
@@ -77,15 +72,8 @@ impl Api {
 }
 
 #[tokio::test]
-async fn every_method_on_rooms_reaches_the_node_and_is_answered_in_json() {
+async fn the_lists_reach_the_control_loop_and_are_answered_in_json() {
     let table = [
-        (
-            "CreateRoom",
-            json!({"name": "a", "emptyTimeout": 7, "max_participants": 3}),
-            "CreateRoom { room: a, settings: RoomSettings { empty_timeout: 7s, departure_timeout: 20s, participants_max: 3, metadata: \"\", playout_delay: None } }",
-            "/name",
-            json!("a"),
-        ),
         (
             "ListRooms",
             json!({"names": ["a"]}),
@@ -93,7 +81,6 @@ async fn every_method_on_rooms_reaches_the_node_and_is_answered_in_json() {
             "/rooms/0/sid",
             json!("RM_1"),
         ),
-        ("DeleteRoom", json!({"room": "a"}), "DeleteRoom { room: a }", "", json!({})),
         (
             "ListParticipants",
             json!({"room": "a"}),
@@ -106,7 +93,7 @@ async fn every_method_on_rooms_reaches_the_node_and_is_answered_in_json() {
 }
 
 #[tokio::test]
-async fn every_method_on_participants_reaches_the_node_and_is_answered_in_json() {
+async fn methods_on_participants_reach_the_control_loop_and_are_answered_in_json() {
     let table = [
         (
             "GetParticipant",
@@ -137,27 +124,6 @@ async fn every_method_on_participants_reaches_the_node_and_is_answered_in_json()
             json!("CAMERA"),
         ),
         (
-            "UpdateParticipant",
-            json!({"room": "a", "identity": "ada", "name": "Ada", "attributes": {"k": ""}}),
-            "UpdateParticipant { room: a, identity: ada, name: Some(\"Ada\"), metadata: None, attributes: {\"k\": \"\"}, permission: None }",
-            "/identity",
-            json!("ada"),
-        ),
-        (
-            "UpdateSubscriptions",
-            json!({"room": "a", "identity": "ada", "track_sids": ["TR_2"], "subscribe": true, "participantTracks": [{"trackSids": ["TR_1"]}]}),
-            "UpdateSubscriptions { room: a, identity: ada, tracks: {TR_1, TR_2}, subscribed: true }",
-            "",
-            json!({}),
-        ),
-        (
-            "UpdateRoomMetadata",
-            json!({"room": "a", "metadata": "m"}),
-            "UpdateRoomMetadata { room: a, metadata: \"m\" }",
-            "/sid",
-            json!("RM_1"),
-        ),
-        (
             "MoveParticipant",
             json!({"room": "a", "identity": "ada", "destinationRoom": "elsewhere"}),
             "MoveParticipant { room: a, identity: ada, destination: elsewhere }",
@@ -166,6 +132,62 @@ async fn every_method_on_participants_reaches_the_node_and_is_answered_in_json()
         ),
     ];
     check(&table).await;
+}
+
+/// Makes a change, and checks that its answer has waited for the control loop.
+async fn change(api: &Api, method: &str, body: Value) -> Value {
+    let (status, answer) = api.json(method, &testing::administrator("a"), &body).await;
+    assert_eq!(status, 200, "{method}: {answer}");
+    assert_eq!(api.calls.take(), ["CatchUp"], "{method}");
+    answer
+}
+
+#[tokio::test]
+async fn changes_of_a_room_go_straight_to_the_log() {
+    let api = Api::new().await;
+    let request = json!({"name": "a", "emptyTimeout": 7, "max_participants": 3});
+    assert_eq!(change(&api, "CreateRoom", request).await["name"], "a");
+    let settings = api.log.state().rooms.room(&"a".into()).unwrap().settings;
+    assert_eq!((settings.empty_timeout.as_secs(), settings.participants_max), (7, 3));
+
+    let updated = change(&api, "UpdateRoomMetadata", json!({"room": "a", "metadata": "m"})).await;
+    assert_eq!(updated["metadata"], "m");
+    assert_eq!(change(&api, "DeleteRoom", json!({"room": "a"})).await, json!({}));
+    assert!(api.log.state().rooms.room(&"a".into()).is_none());
+
+    let again = api.json("DeleteRoom", &testing::administrator("a"), &json!({"room": "a"})).await;
+    assert_eq!((again.0, &again.1["meta"]["name"]), (404, &json!("RoomNotFound")));
+}
+
+#[tokio::test]
+async fn a_room_opens_together_with_its_agents() {
+    let api = Api::new().await;
+    let request = json!({"name": "a", "metadata": "m", "agents": [{"agentName": "scribe"}]});
+    assert_eq!(change(&api, "CreateRoom", request).await["metadata"], "m");
+    assert_eq!(api.log.state().agents.dispatches(&"a".into()).len(), 1);
+}
+
+#[tokio::test]
+async fn changes_of_a_participant_go_straight_to_the_log() {
+    let api = Api::new().await;
+    let tracks = [("TR_1", Source::Camera), ("TR_2", Source::Microphone)];
+    testing::enter(&api.log, "a", testing::participant("bob", &tracks)).await;
+    let mut ada = testing::participant("ada", &[]);
+    ada.auto_subscribe = false;
+    testing::enter(&api.log, "a", ada).await;
+
+    let permission = json!({"canSubscribe": true});
+    let request = json!({"room": "a", "identity": "ada", "name": "Ada", "permission": permission});
+    assert_eq!(change(&api, "UpdateParticipant", request).await["name"], "Ada");
+    let request = json!({
+        "room": "a", "identity": "ada", "subscribe": true,
+        "track_sids": ["TR_2"], "participantTracks": [{"trackSids": ["TR_1"]}],
+    });
+    assert_eq!(change(&api, "UpdateSubscriptions", request).await, json!({}));
+
+    let (state, room, ada) = (api.log.state(), "a".into(), "ada".into());
+    assert!(!state.rooms.participant(&room, &ada).unwrap().permission.can_publish);
+    assert!(tracks.iter().all(|(sid, _)| state.rooms.is_subscribed(&room, &ada, &(*sid).into())));
 }
 
 /// A method, its body, the call it becomes, where to look in the answer, and what is there.
@@ -319,7 +341,7 @@ async fn a_body_beyond_the_limit_is_refused() {
     config.limits.body_bytes_max = 1000;
     let served = testing::serve(config).await;
     let calls = testing::answer_calls(served.requests, answer);
-    let api = Api { url: served.url, calls, client: reqwest::Client::new() };
+    let api = Api { url: served.url, log: served.log, calls, client: reqwest::Client::new() };
     let body = json!({"name": "a", "metadata": "x".repeat(1000)});
     let (status, answer) = api.json("CreateRoom", &testing::administrator("a"), &body).await;
     assert_eq!((status, answer["meta"]["name"].as_str()), (400, Some("RequestTooLarge")));

@@ -10,7 +10,7 @@ use platform_auth::VideoGrant;
 use proto::{
     error::{ErrorCode, Retry},
     grant::ParticipantKind,
-    id::{Identity, ParticipantSid, TrackSid},
+    id::{ParticipantSid, TrackSid},
     media::{MediaKind, Mid, Quality, Source},
     room::{LeaveReason, Participant, Publication},
     time::LogTime,
@@ -41,6 +41,7 @@ struct Stage {
     url: String,
     client: Client,
     requests: mpsc::Receiver<ControlLoopRequest>,
+    log: cluster_log::LogClient,
 }
 
 /// A session as the node sees it.
@@ -63,7 +64,7 @@ impl Guest {
 impl Stage {
     async fn new() -> Self {
         let served = testing::serve(testing::config()).await;
-        Self { url: served.url, client: Client::new(), requests: served.requests }
+        Self { url: served.url, client: Client::new(), requests: served.requests, log: served.log }
     }
 
     fn request(&self, method: &str, path: &str, token: &str) -> RequestBuilder {
@@ -361,7 +362,12 @@ async fn clients_are_told_of_the_servers_that_they_may_be_reached_by() {
         credential: "a\"b".to_owned(),
     }];
     let served = testing::serve(config).await;
-    let mut stage = Stage { url: served.url, client: Client::new(), requests: served.requests };
+    let mut stage = Stage {
+        url: served.url,
+        client: Client::new(),
+        requests: served.requests,
+        log: served.log,
+    };
     let ada = testing::joiner("ada", "a");
     let posted = stage.post("/whip/a", &ada, SENDING);
     let guest = stage.join(Vec::new()).await;
@@ -490,8 +496,8 @@ async fn a_token_that_expired_during_the_session_may_still_end_it() {
     let read = Arc::clone(&now);
     let clock = Clock::new(move || LogTime(read.load(Ordering::Relaxed)));
     let served = testing::serve_at(testing::config(), clock).await;
-    let (url, requests) = (served.url, served.requests);
-    let mut stage = Stage { url, client: Client::new(), requests };
+    let testing::Served { url, requests, log, .. } = served;
+    let mut stage = Stage { url, client: Client::new(), requests, log };
     let ada = testing::joiner("ada", "a");
     let (guest, location) = stage.publish(&ada).await;
     now.fetch_add(86_400_000, Ordering::Relaxed);
@@ -507,26 +513,34 @@ fn publisher(identity: &str) -> Participant {
     participant(identity, &[(&camera, Source::Camera), (&microphone, Source::Microphone)])
 }
 
-fn tracks(names: &[&str]) -> std::collections::BTreeSet<TrackSid> {
-    names.iter().map(|name| TrackSid::from(*name)).collect()
+/// Lets a viewer's change of subscriptions end, and returns the tracks that Eve has then.
+async fn tracks_of_eve(stage: &mut Stage) -> Vec<String> {
+    let call = stage.call(|_| Ok(AdminAnswer::Done)).await;
+    assert!(matches!(call, AdminCall::CatchUp), "{call:?}");
+
+    let (state, room) = (stage.log.state(), "a".into());
+    let all = state.rooms.tracks(&room).map(|(_, track)| &track.sid);
+    let hers = all.filter(|sid| state.rooms.is_subscribed(&room, &"eve".into(), sid));
+    let mut hers: Vec<_> = hers.map(TrackSid::to_string).collect();
+    hers.sort();
+    hers
 }
 
 #[tokio::test]
 async fn a_whep_client_watches_and_follows_what_is_published() {
     let mut stage = Stage::new().await;
     let eve = testing::joiner("eve", "a");
+    let viewer = Participant { auto_subscribe: false, ..participant("eve", &[]) };
+    for who in [publisher("ada"), publisher("bob"), viewer] {
+        testing::enter(&stage.log, "a", who).await;
+    }
     let posted = stage.post("/whep/a", &eve, &receiving());
     let listed = stage.call(|_| Ok(AdminAnswer::Participants(vec![publisher("ada")]))).await;
     assert!(matches!(listed, AdminCall::ListParticipants { .. }));
     let guest = stage.join(vec![publisher("ada")]).await;
     let permission = &guest.join.grant.permission;
     assert!(permission.hidden && !permission.can_publish && !permission.can_publish_data);
-    let call = stage.call(|_| Ok(AdminAnswer::Done)).await;
-    let AdminCall::UpdateSubscriptions { identity, tracks: wanted, subscribed: true, .. } = call
-    else {
-        panic!("{call:?}")
-    };
-    assert_eq!((identity, wanted), (Identity::from("eve"), tracks(&["ada-cam", "ada-mic"])));
+    assert_eq!(tracks_of_eve(&mut stage).await, ["ada-cam", "ada-mic"]);
     let SessionMessage::Offer { request, sending, .. } = stage.message(&guest).await else {
         panic!()
     };
@@ -538,11 +552,8 @@ async fn a_whep_client_watches_and_follows_what_is_published() {
     guest.tell(SessionEvent::Roster(RosterUpdate::new([publisher("bob").into()]))).await;
     let gone = RosterEntry::departed(publisher("ada"), LeaveReason::ClientInitiated);
     guest.tell(SessionEvent::Roster(RosterUpdate::new([gone]))).await;
-    let call = stage.call(|_| Ok(AdminAnswer::Done)).await;
-    let AdminCall::UpdateSubscriptions { tracks: wanted, subscribed: true, .. } = call else {
-        panic!("{call:?}")
-    };
-    assert_eq!(wanted, tracks(&["bob-cam", "bob-mic"]));
+    // Only the session was told that she has gone.
+    assert_eq!(tracks_of_eve(&mut stage).await, ["ada-cam", "ada-mic", "bob-cam", "bob-mic"]);
     guest.tell(SessionEvent::SectionsNeeded { audio: 0, video: 0 }).await;
     let SessionMessage::Offer { request: again, sdp, .. } = stage.message(&guest).await else {
         panic!()
@@ -587,8 +598,8 @@ async fn a_room_with_nothing_to_watch_asks_to_come_again_and_is_not_opened() {
 async fn a_draining_node_takes_no_sessions() {
     let served = testing::serve(testing::config()).await;
     served.api.begin_drain();
-    let (url, requests) = (served.url, served.requests);
-    let stage = Stage { url, client: Client::new(), requests };
+    let testing::Served { url, requests, log, .. } = served;
+    let stage = Stage { url, client: Client::new(), requests, log };
     let response = stage.post("/whip/a", &testing::joiner("ada", "a"), SENDING).await.unwrap();
     assert_eq!(problem(response).await, (503, "NodeDraining".to_owned()));
 }
