@@ -12,5 +12,4 @@
 pub mod fixtures;
 pub mod livekit;
 pub mod node_api;
-pub mod web_egress;
 pub mod whip;
