@@ -1,34 +1,21 @@
-//! The replicated log of this node: raft from `cluster-raft` below, the typed client above.
+//! The start of this node's log: whether it founds a cluster, joins one, or opens its data.
 
 use std::{
-    collections::BTreeSet,
     net::IpAddr,
     path::{Path, PathBuf},
-    sync::Arc,
     time::Duration,
 };
 
-use bytes::Bytes;
 use cluster_admin::join::{JoinService, Local};
-use cluster_log::{Dispatcher, Log, LogClient, LogEvent, Outcome, Replica};
-use cluster_raft::{ClusterHandle, Event, Member, ProposeError, Start, StateMachine, Unreadable};
-use futures_util::future::BoxFuture;
-use im_search::{Feed, Index};
+use cluster_log::LogClient;
+use cluster_raft::{ClusterHandle, Member, Start};
+use im_search::Index;
 use platform_runtime::{conditions::Condition, spawn};
-use proto::{
-    cluster::ClusterIdentity,
-    error::{ErrorCode, NodeError, Retry},
-    id::NodeId,
-    level::Level,
-    store::{Batch, View},
-    time::LogTime,
-};
-use tokio::{task::JoinHandle, time::Instant};
+use replica::RunningLog;
+use tokio::task::JoinHandle;
 
 use crate::{config::Config, host::SimulatedCluster};
 
-/// A refused client that may try again waits this long.
-const RETRY_AFTER: Duration = Duration::from_millis(500);
 /// How often a node without peers looks whether its cluster has grown.
 const MEMBERS_LOOK_EVERY: Duration = Duration::from_secs(2);
 
@@ -76,16 +63,7 @@ pub(crate) async fn start(
         Start::Bootstrap | Start::Join => {}
     }
 
-    let replica = Replica::new(state_registry::DOMAINS);
-    let dispatcher = Dispatcher::of(&replica);
-    let (cluster, mut events) = cluster_raft::start(config, Domains { replica, feed }).await?;
-    let log = LogClient::new(Arc::new(RaftLog(cluster.clone())), Arc::clone(&dispatcher));
-    let dispatcher = spawn::task(async move {
-        while let Some(round) = events.next_batch().await {
-            dispatcher.dispatch(round.into_iter().map(log_event));
-        }
-        dispatcher.close();
-    });
+    let RunningLog { cluster, log, dispatcher } = replica::start(config, feed).await?;
     if local.settings.lacks_peers() && cluster.quic().is_some() {
         spawn::task(report_missing_peers(cluster.clone()));
     }
@@ -141,167 +119,3 @@ const PEERS_MISSING: Condition = Condition::new(
     "List the other nodes in its cluster.peers, and restart it.",
     "/docs/operating/cluster.html#add-a-node-with-a-join-token",
 );
-
-/// A restore that was meant in earnest may have become a trial by its configuration.
-const TRIAL: Condition = Condition::new(
-    "trial",
-    "To go live, back the trial up to a new location, and restore that with --no-trial.",
-    "/docs/reference/operating.html#trials",
-);
-
-struct Domains {
-    replica: Replica,
-    /// Tells the search index which messages were written.
-    feed: Option<Feed>,
-}
-
-impl StateMachine for Domains {
-    type Outcome = Outcome;
-
-    fn restore(&mut self, rows: &dyn View) -> Result<(), Unreadable> {
-        // Before any service sees these rows, also on a node that gets them by joining.
-        if state_cluster::backups::is_trial(rows) {
-            tracing::info!("this is the trial of a restore: nothing leaves the cluster");
-            platform_outbound::trial::begin();
-            TRIAL.raise("", "This cluster is the trial of a restore, and reaches nobody outside");
-        }
-        if let Some(feed) = &mut self.feed {
-            feed.on_restored();
-        }
-        self.replica.restore(rows).map_err(|error| Unreadable(error.to_string()))
-    }
-
-    fn apply(
-        &mut self,
-        rows: &dyn View,
-        at: LogTime,
-        level: Level,
-        command: &[u8],
-        batch: &mut Batch,
-    ) -> Result<Outcome, Unreadable> {
-        let outcome = self.replica.apply(rows, at, level, command, batch);
-        let outcome = outcome.map_err(|error| Unreadable(error.to_string()))?;
-        if let Some(feed) = &mut self.feed {
-            feed.on_applied(at, batch);
-        }
-        Ok(outcome)
-    }
-
-    fn on_visible(&mut self, at: LogTime) {
-        if let Some(feed) = &mut self.feed {
-            feed.on_visible(at);
-        }
-    }
-}
-
-struct RaftLog(ClusterHandle);
-
-impl Log for RaftLog {
-    fn propose(&self, id: u64, command: Bytes) -> Result<(), NodeError> {
-        self.0.try_propose(id, command).map_err(refusal)
-    }
-
-    fn view(&self, look: &mut dyn FnMut(&dyn View)) -> Result<(), NodeError> {
-        self.0.read(look).map_err(|error| {
-            // A store stops at shutdown, or after a failure that is logged already.
-            if !matches!(error, cluster_raft::store::StoreError::Stopped) {
-                // No finding: the node stops.
-                tracing::error!(%error, "the replicated state is unreadable");
-            }
-            refusal(ProposeError::Stopping)
-        })
-    }
-
-    fn linearizable(&self) -> BoxFuture<'_, Result<(), NodeError>> {
-        Box::pin(async { self.0.linearizable().await.map_err(refusal) })
-    }
-
-    fn node(&self) -> NodeId {
-        self.0.node()
-    }
-
-    fn now(&self) -> LogTime {
-        self.0.now()
-    }
-
-    fn log_time(&self) -> LogTime {
-        self.0.log_time()
-    }
-
-    fn log_time_at(&self, wall: LogTime) -> LogTime {
-        self.0.log_time_at(wall)
-    }
-
-    fn next_tick(&self, period: Duration) -> Instant {
-        self.0.next_tick(period)
-    }
-
-    fn level(&self) -> Level {
-        self.0.level()
-    }
-
-    fn level_obstacle(&self) -> String {
-        self.0.level_obstacle()
-    }
-
-    fn is_leader(&self) -> bool {
-        self.0.leader() == Some(self.0.node())
-    }
-
-    fn has_leader(&self) -> bool {
-        self.0.has_leader()
-    }
-
-    fn entries_to_catch_up(&self) -> u64 {
-        self.0.entries_to_catch_up()
-    }
-
-    fn cluster(&self) -> Option<ClusterIdentity> {
-        self.0.identity()
-    }
-
-    fn reason_to_stand_aside(&self) -> Option<String> {
-        self.0.reason_to_stand_aside().map(|fault| fault.to_string())
-    }
-
-    fn is_out_of_space(&self) -> bool {
-        self.0.is_out_of_space()
-    }
-
-    fn expects_panics(&self) -> bool {
-        self.0.skips_commands()
-    }
-
-    fn reachable(&self) -> BTreeSet<NodeId> {
-        self.0.mesh().peers().borrow().keys().copied().chain([self.0.node()]).collect()
-    }
-
-    fn members(&self) -> BTreeSet<NodeId> {
-        self.0.members()
-    }
-
-    fn voter_count(&self) -> usize {
-        self.0.voter_count()
-    }
-}
-
-fn log_event(event: Event<Outcome>) -> LogEvent {
-    match event {
-        Event::Applied(applied) => LogEvent::Applied { id: applied.tag, outcome: applied.outcome },
-        Event::Refused { tag, refusal: error } => {
-            LogEvent::Refused { id: tag, error: refusal(error) }
-        }
-        Event::Restored { .. } => LogEvent::Restored,
-    }
-}
-
-fn refusal(error: ProposeError) -> NodeError {
-    let code = match error {
-        ProposeError::TooLarge { .. } => return NodeError::new(ErrorCode::RequestTooLarge, error),
-        ProposeError::Stopping => ErrorCode::NodeDraining,
-        ProposeError::NoLeader | ProposeError::Fenced => ErrorCode::NoLeader,
-        ProposeError::Unknown => ErrorCode::OutcomeUnknown,
-        ProposeError::Overloaded => ErrorCode::NodeOverloaded,
-    };
-    NodeError { code, message: error.to_string(), retry: Retry::After(RETRY_AFTER) }
-}

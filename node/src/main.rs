@@ -2,11 +2,6 @@
 
 use std::process::ExitCode;
 
-/// Packet buffers and small state are freed by other threads than those that made them: the
-/// system's allocator is slower at that.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
-
 fn main() -> ExitCode {
     stoa::run_program()
 }

@@ -9,6 +9,7 @@ use std::{
 use cluster_http::{
     ApiState, Error, Provenance, idempotency::IdempotencyCache, rate_limit::RequestLimits,
 };
+use futures_util::future::BoxFuture;
 use im_core::{
     config::{Config, Limits, Secret},
     hub::Hub,
@@ -164,7 +165,13 @@ impl Chat {
     }
 
     /// Delivers node events and runs timers. Ends when the node closes its queue.
-    pub async fn run(self, mut notices: NodeEvents) {
+    ///
+    /// The future is boxed so that it is compiled here, and not in the caller.
+    pub fn run(self, notices: NodeEvents) -> BoxFuture<'static, ()> {
+        Box::pin(self.deliver(notices))
+    }
+
+    async fn deliver(self, mut notices: NodeEvents) {
         let mut taken = Vec::with_capacity(EVENTS_PER_BATCH);
         let mut invitations = self.shared.log.subscribe::<ChatInvitations>();
         let mut rooms = self.shared.log.subscribe::<Rooms>();

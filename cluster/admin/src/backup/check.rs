@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context as _, ensure};
+use futures_util::future::LocalBoxFuture;
 
 use super::{
     catalog::OwnFile,
@@ -21,31 +22,33 @@ use crate::{
 ///
 /// # Errors
 /// It is damaged, or lacks bytes that its rows name.
-pub async fn check(
-    given: &Path,
-    identities: &Identities,
+pub fn check<'a>(
+    given: &'a Path,
+    identities: &'a Identities,
     node: anyhow::Result<Client>,
-) -> anyhow::Result<()> {
-    let stored = match Source::find(given, identities).await? {
-        Source::RowsOnly(path) => return check_rows_only(&path, identities).await,
-        Source::Stored(stored) => stored,
-    };
-    let checked = if identities.can_try(&stored.backup.encoding) {
-        check_contents(&stored).await
-    } else {
-        check_without_key(&stored).await
-    };
+) -> LocalBoxFuture<'a, anyhow::Result<()>> {
+    Box::pin(async move {
+        let stored = match Source::find(given, identities).await? {
+            Source::RowsOnly(path) => return check_rows_only(&path, identities).await,
+            Source::Stored(stored) => stored,
+        };
+        let checked = if identities.can_try(&stored.backup.encoding) {
+            check_contents(&stored).await
+        } else {
+            check_without_key(&stored).await
+        };
 
-    // A wrong key says nothing about the backup.
-    if checked.as_ref().is_err_and(|error| !error.is::<WrongKey>()) {
-        let position = stored.backup.sound_manifest().map(|manifest| &manifest.position);
-        let report =
-            async { places::report_damage(&node?, &stored.reader.location, position).await };
-        if let Err(error) = report.await {
-            warn(&format!("the cluster's health does not show this damage: {error:#}"));
+        // A wrong key says nothing about the backup.
+        if checked.as_ref().is_err_and(|error| !error.is::<WrongKey>()) {
+            let position = stored.backup.sound_manifest().map(|manifest| &manifest.position);
+            let report =
+                async { places::report_damage(&node?, &stored.reader.location, position).await };
+            if let Err(error) = report.await {
+                warn(&format!("the cluster's health does not show this damage: {error:#}"));
+            }
         }
-    }
-    checked
+        checked
+    })
 }
 
 async fn check_rows_only(path: &Path, identities: &Identities) -> anyhow::Result<()> {

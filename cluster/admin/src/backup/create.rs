@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, path::Path, time::Duration};
 
 use anyhow::{Context as _, bail, ensure};
-use futures_util::stream;
+use futures_util::{future::LocalBoxFuture, stream};
 use platform_files::disk;
 use proto::level::Level;
 use reqwest::Method;
@@ -63,36 +63,43 @@ pub struct Options {
 ///
 /// # Errors
 /// The node does not answer or refuses, the disk fails, or the backup broke off.
-pub async fn write_file(target: &Client, file: &Path, options: &Options) -> anyhow::Result<()> {
-    ensure!(!is_url(file), "the rows alone go to a local file: name a bucket with --to");
-    ensure!(!file.exists(), "{} exists; a backup does not overwrite another", file.display());
+pub fn write_file<'a>(
+    target: &'a Client,
+    file: &'a Path,
+    options: &'a Options,
+) -> LocalBoxFuture<'a, anyhow::Result<()>> {
+    Box::pin(async move {
+        ensure!(!is_url(file), "the rows alone go to a local file: name a bucket with --to");
+        ensure!(!file.exists(), "{} exists; a backup does not overwrite another", file.display());
 
-    let partial = file.with_added_extension("part");
-    let (rows, encoded) = if options.encoder.encoding().is_plain() {
-        let into = LocalFile::Partial(partial.clone());
-        (rows::download(target, into, options.without_leader).await?, None)
-    } else {
-        let rows = rows::download(target, LocalFile::anonymous()?, options.without_leader).await?;
-        (rows, Some(LocalFile::Partial(partial.clone())))
-    };
-    if let Some(encoded) = &encoded {
-        let written = encode_rows(&rows, &options.encoder, encoded).await;
-        written.with_context(|| format!("making {}", partial.display()))?;
-    }
-    std::fs::File::open(&partial)?.sync_all()?;
-    std::fs::rename(&partial, file)?;
-    disk::sync_parent(file).await?;
+        let partial = file.with_added_extension("part");
+        let (rows, encoded) = if options.encoder.encoding().is_plain() {
+            let into = LocalFile::Partial(partial.clone());
+            (rows::download(target, into, options.without_leader).await?, None)
+        } else {
+            let rows =
+                rows::download(target, LocalFile::anonymous()?, options.without_leader).await?;
+            (rows, Some(LocalFile::Partial(partial.clone())))
+        };
+        if let Some(encoded) = &encoded {
+            let written = encode_rows(&rows, &options.encoder, encoded).await;
+            written.with_context(|| format!("making {}", partial.display()))?;
+        }
+        std::fs::File::open(&partial)?.sync_all()?;
+        std::fs::rename(&partial, file)?;
+        disk::sync_parent(file).await?;
 
-    let (bytes, index) = (file.metadata()?.len(), rows.position.index);
-    say(&format!("{}: {bytes} bytes, up to entry {index}", file.display()))?;
-    if rows.is_unconfirmed {
-        warn(UNCONFIRMED);
-    }
-    warn(&format!(
-        "this file has the rows only, and leaves out the bytes of {}; `stoa backup --to FOLDER` takes everything",
-        rows.inventory
-    ));
-    Ok(())
+        let (bytes, index) = (file.metadata()?.len(), rows.position.index);
+        say(&format!("{}: {bytes} bytes, up to entry {index}", file.display()))?;
+        if rows.is_unconfirmed {
+            warn(UNCONFIRMED);
+        }
+        warn(&format!(
+            "this file has the rows only, and leaves out the bytes of {}; `stoa backup --to FOLDER` takes everything",
+            rows.inventory
+        ));
+        Ok(())
+    })
 }
 
 /// Adds a backup of rows and bytes to a folder or a bucket, and copies only the objects that it
@@ -101,14 +108,20 @@ pub async fn write_file(target: &Client, file: &Path, options: &Options) -> anyh
 /// # Errors
 /// The node does not answer or refuses, the location fails, has turned up empty or is another
 /// cluster's, or some objects could not be copied.
-pub async fn write_to(target: &Client, to: &Path, options: &Options) -> anyhow::Result<()> {
-    let written = add_backup(target, to, options).await;
-    // Of the jobs that run at once on several machines, all but one find the location locked.
-    if written.as_ref().is_err_and(|error| !error.is::<Locked>()) {
-        let _is_overdue_in_the_end =
-            places::report_failure(target, to, options.retention.is_some()).await;
-    }
-    written
+pub fn write_to<'a>(
+    target: &'a Client,
+    to: &'a Path,
+    options: &'a Options,
+) -> LocalBoxFuture<'a, anyhow::Result<()>> {
+    Box::pin(async move {
+        let written = add_backup(target, to, options).await;
+        // Of the jobs that run at once on several machines, all but one find the location locked.
+        if written.as_ref().is_err_and(|error| !error.is::<Locked>()) {
+            let _is_overdue_in_the_end =
+                places::report_failure(target, to, options.retention.is_some()).await;
+        }
+        written
+    })
 }
 
 async fn add_backup(target: &Client, to: &Path, options: &Options) -> anyhow::Result<()> {

@@ -19,6 +19,9 @@
 //! a location; `manifest` what each says of itself; `position` which may follow which; `contents`
 //! one backup, opened. `writer` and `reader` move single files through their `encoding`, to and
 //! from a `location`, under its `lock`, by way of a `local_file`.
+//!
+//! The commands that pass over all rows return boxed futures, so that they are compiled here, with
+//! optimisation, and not with the command line.
 
 mod catalog;
 mod check;

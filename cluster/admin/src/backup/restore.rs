@@ -13,6 +13,7 @@ use std::{
 use anyhow::{Context as _, bail, ensure};
 use cluster_raft::{Member, StartError};
 use cluster_store::{Part, Settings, VolumeSettings, copy_path, own_folder};
+use futures_util::future::LocalBoxFuture;
 use platform_files::{Bucket, Ownership, Presence, disk};
 use platform_runtime::spawn;
 use proto::id::NodeId;
@@ -69,64 +70,68 @@ pub struct Restoration {
 ///
 /// # Errors
 /// The node has data, the backup is not whole, or a disk or bucket does not take it.
-pub async fn restore(given: &Path, into: Restoration) -> anyhow::Result<()> {
-    let source = Source::find(given, &into.identities).await?;
-    // The node would take the backup's files for its own, and delete those that it does not need.
-    for collection in Collection::ALL {
-        let folder = &into.store.volume(collection).folder;
-        ensure!(
-            !cluster_store::is_part_of_backups(folder),
-            "{} is part of a location of backups: give the node folders outside it",
-            folder.display()
-        );
-    }
-    if has_entries(&into.log) && !RestoreMark::is_in(&into.data) {
-        let advice = format!("stop the node, move {} away, and restore again", into.data.display());
-        bail!("restoring: {}; {advice}", StartError::NotEmpty(into.log));
-    }
-    let later = LaterBackup::find(&source, &into.identities, into.domains).await?;
-    let (contents, reader) = open(source, &into).await?;
-    let rows = &contents.rows;
-    let node = cluster_raft::restored_id(rows.file.path(), into.node).context("restoring")?;
+pub fn restore(given: &Path, into: Restoration) -> LocalBoxFuture<'_, anyhow::Result<()>> {
+    Box::pin(async move {
+        let source = Source::find(given, &into.identities).await?;
+        // The node would take the backup's files for its own, and delete those that it does not
+        // need.
+        for collection in Collection::ALL {
+            let folder = &into.store.volume(collection).folder;
+            ensure!(
+                !cluster_store::is_part_of_backups(folder),
+                "{} is part of a location of backups: give the node folders outside it",
+                folder.display()
+            );
+        }
+        if has_entries(&into.log) && !RestoreMark::is_in(&into.data) {
+            let advice =
+                format!("stop the node, move {} away, and restore again", into.data.display());
+            bail!("restoring: {}; {advice}", StartError::NotEmpty(into.log));
+        }
+        let later = LaterBackup::find(&source, &into.identities, into.domains).await?;
+        let (contents, reader) = open(source, &into).await?;
+        let rows = &contents.rows;
+        let node = cluster_raft::restored_id(rows.file.path(), into.node).context("restoring")?;
 
-    let mark = RestoreMark::set(&into.data).await?;
-    set_rows_aside(&into.log)?;
-    super::rosters::remove(&into.data)?;
-    if let Some(reader) = &reader {
-        restore_files(reader, &contents, &into, node).await?;
-    }
+        let mark = RestoreMark::set(&into.data).await?;
+        set_rows_aside(&into.log)?;
+        super::rosters::remove(&into.data)?;
+        if let Some(reader) = &reader {
+            restore_files(reader, &contents, &into, node).await?;
+        }
 
-    let backup = BufReader::new(File::open(rows.file.path())?);
-    let (log, member) = (into.log.clone(), into.member.clone());
-    let Restoration { domains, data, is_trial, is_locked_out, .. } = into;
-    let rows_restored = spawn::blocking(move || {
-        cluster_raft::restore_amended(backup, &log, node, member, |rows, restoring| {
-            if State::read(rows).is_ok_and(|state| is_locked_out(&state)) {
-                warn(LOCKED_OUT);
-            }
+        let backup = BufReader::new(File::open(rows.file.path())?);
+        let (log, member) = (into.log.clone(), into.member.clone());
+        let Restoration { domains, data, is_trial, is_locked_out, .. } = into;
+        let rows_restored = spawn::blocking(move || {
+            cluster_raft::restore_amended(backup, &log, node, member, |rows, restoring| {
+                if State::read(rows).is_ok_and(|state| is_locked_out(&state)) {
+                    warn(LOCKED_OUT);
+                }
 
-            // First, because an erasure causes events.
-            let mut batch = callbacks::skip_lost_numbers(rows, restoring.level, restoring.now);
-            backups::amend_for_restore(rows, is_trial, &mut batch);
-            match &later {
-                Some(later) => later.repeat(domains, rows, &restoring, &data, batch),
-                None => Ok(batch),
-            }
-        })
-    });
-    rows_restored.await?.context("restoring")?;
-    mark.finish().await?;
+                // First, because an erasure causes events.
+                let mut batch = callbacks::skip_lost_numbers(rows, restoring.level, restoring.now);
+                backups::amend_for_restore(rows, is_trial, &mut batch);
+                match &later {
+                    Some(later) => later.repeat(domains, rows, &restoring, &data, batch),
+                    None => Ok(batch),
+                }
+            })
+        });
+        rows_restored.await?.context("restoring")?;
+        mark.finish().await?;
 
-    if reader.is_none() && !rows.inventory.objects().is_empty() {
-        warn(&format!(
-            "this backup has the rows only, and leaves out the bytes of {}. They are lost unless they are in S3, or you copy the old nodes' stored/ folders into this node's",
-            rows.inventory
-        ));
-    }
-    if is_trial {
-        say("this is a trial: its nodes send nothing to the outside, and change no bucket")?;
-    }
-    say(&format!("{} is restored as node {}; start it", into.log.display(), node.0))
+        if reader.is_none() && !rows.inventory.objects().is_empty() {
+            warn(&format!(
+                "this backup has the rows only, and leaves out the bytes of {}. They are lost unless they are in S3, or you copy the old nodes' stored/ folders into this node's",
+                rows.inventory
+            ));
+        }
+        if is_trial {
+            say("this is a trial: its nodes send nothing to the outside, and change no bucket")?;
+        }
+        say(&format!("{} is restored as node {}; start it", into.log.display(), node.0))
+    })
 }
 
 /// Reads the rows and lists before anything is written. A file of rows alone has no reader.

@@ -8,6 +8,7 @@ mod udp;
 
 use std::{
     net::{IpAddr, SocketAddr, TcpStream},
+    pin::Pin,
     sync::Arc,
     time::Duration,
 };
@@ -106,7 +107,15 @@ impl Turn {
     ///
     /// # Errors
     /// A setting is invalid, or a port cannot be bound.
-    pub async fn start(config: Config, host: Host) -> Result<Self, Error> {
+    pub fn start(
+        config: Config,
+        host: Host,
+    ) -> Pin<Box<dyn Future<Output = Result<Self, Error>> + Send>> {
+        // Boxed so that the relay is compiled here, and not in the caller.
+        Box::pin(Self::listen(config, host))
+    }
+
+    async fn listen(config: Config, host: Host) -> Result<Self, Error> {
         config.check()?;
         let shared = Arc::new(Shared {
             authenticator: Authenticator::new(&host.secret),
