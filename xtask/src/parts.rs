@@ -18,12 +18,11 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "node",
         sources: &[
-            "Cargo.", ".cargo/", "proto/", "platform/runtime/src/spawn.rs/", "state/machine/", "platform/",
-            "node/gateway/",
-            "node/", "state/machine/src/standing", "state/calls/src/shares/",
-            "state/machine/src/makers.", "platform/auth/src/viewing.", "state/registry/",
-            "state/calls/", "state/chat/", "state/cluster/", "state/library/",
-            "state/cluster/", "state/cluster/", "state/streams/", "state/chat/",
+            "Cargo.", ".cargo/", "proto/", "platform/runtime/src/spawn.", "state/machine/",
+            "platform/", "node/gateway/", "node/", "state/machine/src/standing",
+            "state/calls/src/shares/", "state/machine/src/makers.", "platform/auth/src/viewing.",
+            "state/registry/", "state/calls/", "state/chat/", "state/cluster/", "state/library/",
+            "state/streams/", "cluster/http/",
         ],
         scenarios: &[
             "e2e/api.", "e2e/call.", "e2e/chat.", "e2e/check.", "e2e/generated-clients.",
@@ -35,9 +34,10 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "telemetry",
         sources: &[
-            "platform/telemetry/src/logging/", "platform/metrics/", "platform/telemetry/src/traces/", "node/src/telemetry/",
-            "cluster/admin/src/health/", "cluster/admin/src/monitor", "platform/outbound/",
-            "platform/runtime/src/conditions.rs/", "cluster/admin/src/survey",
+            "platform/telemetry/src/logging/", "platform/metrics/",
+            "platform/telemetry/src/traces/", "node/src/telemetry/", "cluster/admin/src/health/",
+            "cluster/admin/src/process/monitor/", "platform/outbound/",
+            "platform/runtime/src/conditions.", "cluster/admin/src/survey",
         ],
         scenarios: &[
             "e2e/health.", "e2e/metrics.", "e2e/monitoring.", "e2e/privacy.", "e2e/reference.",
@@ -47,9 +47,10 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "listeners",
         sources: &[
-            "cluster/tls/", "sfu/turn/", "state/cluster/src/certificates/", "node/gateway/src/listen.",
-            "node/gateway/src/downloads.", "node/gateway/src/http2.", "node/src/addresses.",
-            "node/src/public_address.", "node/src/tls.", "node/src/turn.", "platform/runtime/src/descriptors/",
+            "cluster/tls/", "sfu/turn/", "state/cluster/src/certificates/",
+            "node/gateway/src/listen.", "node/gateway/src/downloads.", "node/gateway/src/http2.",
+            "node/src/addresses.", "node/src/public_address.", "node/src/tls.", "node/src/turn.",
+            "platform/runtime/src/descriptors/",
         ],
         scenarios: &[
             "e2e/balancer.", "e2e/connection-check.", "e2e/hostile.", "e2e/live/rtmps.",
@@ -60,9 +61,9 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "cluster",
         sources: &[
-            "cluster/", "cluster/mesh/", "cluster/log/", "proto/src/level/", "state/machine/src/jobs/",
-            "state/cluster/src/joins/", "node/src/cli.", "node/src/log.", "node/src/upkeep.",
-            "chaos/", "platform/runtime/src/background/",
+            "cluster/", "proto/src/level/", "state/machine/src/jobs/", "state/cluster/src/joins/",
+            "node/src/cli.", "node/src/log.", "node/src/upkeep.", "chaos/",
+            "platform/runtime/src/background/",
         ],
         scenarios: &[
             "e2e/addresses.", "e2e/clock.", "e2e/cluster.", "e2e/faults.", "e2e/guides/production.",
@@ -75,9 +76,10 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "storage",
         sources: &[
-            "storage/", "cluster/admin/src/backup/", "cluster/admin/src/storage_routes.",
-            "state/cluster/src/backups", "state/machine/src/blobs/", "state/machine/src/losses.",
-            "state/cluster/src/objects/", "state/machine/src/backup_table.",
+            "cluster/store/", "platform/files/", "cluster/admin/src/backup/",
+            "cluster/admin/src/api/storage.", "state/cluster/src/backups",
+            "state/machine/src/blobs/", "state/machine/src/losses.", "state/cluster/src/objects/",
+            "state/machine/src/backup_table.",
         ],
         scenarios: &[
             "e2e/files/cluster.", "e2e/files/s3.", "e2e/files/tus.", "e2e/library/s3.",
@@ -89,7 +91,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "telephone",
         sources: &[
             "phone/", "state/telephony/", "live/mixer/src/phone/", "live/core/src/phone_protocol.",
-            "node/gateway/src/livekit/twirp/sip.", "node/src/phone.",
+            "node/src/phone.",
         ],
         scenarios: &["e2e/phone/", "e2e/guides/telephone."],
     },
@@ -106,9 +108,9 @@ pub(crate) const PARTS: &[Part] = &[
         name: "rooms",
         sources: &[
             "rooms/", "state/rooms/", "state/machine/src/rooms.", "state/calls/src/data_blobs/",
-            "state/streams/src/forwarding.", "state/calls/src/notes/", "node/gateway/src/api/",
-            "node/gateway/src/forward/", "node/gateway/src/livekit/", "node/gateway/src/rest/tests/notes.",
-            "live/service/src/routes/api/", "live/service/src/routes/api/viewing.", "live/service/src/routes/api/shares.",
+            "state/streams/src/forwarding.", "state/calls/src/notes/", "node/gateway/src/twirp/",
+            "cluster/http/src/twirp/", "node/gateway/src/forward/", "live/service/src/routes/api/",
+            "live/service/src/routes/api/viewing.", "live/service/src/routes/api/shares.",
         ],
         scenarios: &[
             "e2e/api.", "e2e/call.", "e2e/cluster.", "e2e/data", "e2e/forward.", "e2e/guides/call.",
@@ -119,7 +121,7 @@ pub(crate) const PARTS: &[Part] = &[
     },
     Part {
         name: "whip",
-        sources: &["rooms/signal/src/whip/", "node/gateway/src/whip/"],
+        sources: &["rooms/signal/src/whip/", "rooms/routes/src/whip/", "live/service/src/whip/"],
         scenarios: &["e2e/live/whep.", "e2e/live/whip.", "e2e/reference.", "e2e/whip."],
     },
     Part {
@@ -131,8 +133,8 @@ pub(crate) const PARTS: &[Part] = &[
         name: "agents",
         sources: &[
             "rooms/routes/src/agent_workers/", "state/machine/src/agent", "state/calls/src/agents/",
-            "node/gateway/src/livekit/agents/",
-            "rooms/routes/src/agents.", "node/gateway/src/livekit/twirp/agent_dispatch.",
+            "rooms/routes/src/livekit/agents/", "rooms/routes/src/agents.",
+            "rooms/routes/src/server_api/agent_dispatch.",
         ],
         scenarios: &[
             "e2e/agents/", "e2e/guides/voice-agent.", "e2e/reference.", "solo/apps/agents.",
@@ -149,9 +151,9 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "owned rooms",
         sources: &[
-            "state/calls/src/rosters.",
-            "node/meetings/", "state/calls/src/owned_rooms/", "state/machine/src/owned_room_table.",
-            "web/src/home/", "web/src/recordings/", "web/src/streams/",
+            "state/chat/src/rosters.", "node/meetings/", "state/calls/src/owned_rooms/",
+            "state/machine/src/owned_room_table.", "web/src/home/", "web/src/recordings/",
+            "web/src/streams/",
         ],
         scenarios: &[
             "e2e/jobs/specs.", "e2e/live/owned.", "e2e/reference.", "solo/jobs/pages.",
@@ -206,11 +208,10 @@ pub(crate) const PARTS: &[Part] = &[
         name: "console",
         sources: &[
             "cluster/operators/", "state/cluster/src/operators/", "state/cluster/src/audit_log/",
-            "state/machine/src/operator_table.",
-            "node/src/operator.", "node/src/setup_link.", "im/server/src/oidc/",
-            "state/chat/src/oidc_bindings/", "web/src/messages/account/",
-            "web/src/console", "web/src/core/", "web/src/style/",
-            "web/src/words/", "platform/http/src/oidc/", "platform/outbound/", "platform/http/src/password/",
+            "state/machine/src/operator_table.", "node/src/operator.", "node/src/setup_link.",
+            "im/server/src/oidc/", "state/chat/src/oidc_bindings/", "web/src/messages/account/",
+            "web/src/console", "web/src/core/", "web/src/style/", "web/src/words/",
+            "platform/http/src/oidc/", "platform/outbound/", "platform/http/src/password/",
         ],
         scenarios: &[
             "e2e/console.", "e2e/operators/", "e2e/reference.", "e2e/routes.", "e2e/sms/page.",
@@ -221,13 +222,12 @@ pub(crate) const PARTS: &[Part] = &[
         name: "chat",
         sources: &[
             "im/", "state/chat/", "proto/src/folding/", "proto/src/im", "state/machine/src/chat",
-            "state/chat/src/chat_invitations/", "state/machine/src/call_message.",
-            "state/machine/src/erasure_table.", "state/registry/personal_data.",
-            "state/chat/src/exports/", "platform/http/src/password/", "platform/http/src/protojson/",
-            "state/chat/src/reports/", "node/src/search_index.", "proto/schema/",
-            "im/server/src/viewers.", "state/chat/src/erasures/",
-            "state/chat/src/audience.", "state/chat/src/gifts/",
-            "state/chat/src/envelopes/",
+            "state/chat/src/chat_invitations/", "state/machine/src/erasure_table.",
+            "state/registry/personal_data.", "state/chat/src/exports/",
+            "platform/http/src/password/", "platform/http/src/protojson/",
+            "state/chat/src/reports/", "node/src/search_index.", "proto/schema/", "proto/chat/",
+            "im/server/src/viewers.", "state/chat/src/erasures/", "state/chat/src/audience.",
+            "state/chat/src/gifts/", "state/chat/src/envelopes/",
         ],
         scenarios: &[
             "e2e/chat.", "e2e/chat/", "e2e/guides/chat-app.", "e2e/guides/from-slack.",
@@ -237,8 +237,8 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "chat clients",
         sources: &[
-            "sdk/", "proto/schema/", "web/im/", "examples/terminal-chat/", "tests/conformance/",
-            "examples/expo-chat/",
+            "sdk/", "proto/schema/", "proto/chat/", "web/im/", "examples/terminal-chat/",
+            "tests/conformance/", "examples/expo-chat/",
         ],
         scenarios: &[
             "e2e/chat.", "e2e/chat/stored-client.", "e2e/guides/chat-app.", "e2e/reference.",
@@ -266,9 +266,9 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "files",
         sources: &[
-            "im/server/src/files/", "state/chat/src/files/", "platform/formats/", "node/src/files.",
-            "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
-            "platform/runtime/src/worker.rs/",
+            "im/server/src/files/", "state/chat/src/files/", "platform/formats/", "node/src/chat.",
+            "state/machine/src/chat_files/", "live/mixer/src/thumbnail", "live/mixer/src/main.",
+            "live/mixer/src/sandbox", "platform/runtime/src/worker.",
         ],
         scenarios: &["e2e/files/", "e2e/reference."],
     },
@@ -291,16 +291,17 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "sms",
         sources: &[
-            "im/notify/src/sms/", "im/notify/src/carriers/", "state/chat/src/sms/", "platform/outbound/",
+            "im/notify/src/sms/", "im/notify/src/carriers/", "state/chat/src/sms/",
+            "platform/outbound/",
         ],
         scenarios: &["e2e/reference.", "e2e/sms/"],
     },
     Part {
         name: "streams",
         sources: &[
-            "live/", "node/src/live/", "node/gateway/src/sendfile/", "state/streams/src/stream_bans/",
-            "state/streams/src/stream_sessions/", "live/mixer/", "live/core/src/rtp/",
-            "live/service/src/live_to_rtp/", "platform/outbound/",
+            "live/", "node/src/live/", "node/gateway/src/sendfile/",
+            "state/streams/src/stream_bans/", "state/streams/src/stream_sessions/", "live/mixer/",
+            "live/core/src/rtp/", "live/service/src/live_to_rtp/", "platform/outbound/",
         ],
         scenarios: &[
             "e2e/guides/go-live.", "e2e/live/anywhere.", "e2e/live/codecs.", "e2e/live/control.",
@@ -316,12 +317,13 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "live/service/src/viewers/", "state/streams/src/stream_details/",
             "state/streams/src/stream_viewers/", "live/service/src/routes/stream_details.",
-            "live/service/src/routes/audience.", "node/gateway/src/rest/live_chats.",
-            "live/service/src/routes/viewers.", "live/service/src/routes/viewer_tokens.", "web/src/watch",
-            "web/src/player/", "web/src/core/", "web/src/style/", "web/src/words/", "web/src/chat/",
-            "live/service/src/routes/api/viewing.", "im/server/src/viewers.", "platform/auth/src/viewing.",
-            "live/service/src/routes/posters.", "live/service/src/routes/stream_links.",
-            "state/chat/src/chat_moderation/", "im/server/src/live_moderation.",
+            "live/service/src/routes/audience.", "node/src/streams.",
+            "live/service/src/routes/viewers.", "live/service/src/routes/viewer_tokens.",
+            "web/src/watch", "web/src/player/", "web/src/core/", "web/src/style/", "web/src/words/",
+            "web/src/chat/", "live/service/src/routes/api/viewing.", "im/server/src/viewers.",
+            "platform/auth/src/viewing.", "live/service/src/routes/posters.",
+            "live/service/src/routes/stream_links.", "state/chat/src/chat_moderation/",
+            "im/server/src/live_moderation.",
         ],
         scenarios: &[
             "e2e/jobs/live.", "e2e/live/details.", "e2e/live/watch", "e2e/livechat.",
@@ -331,8 +333,8 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "edges",
         sources: &[
-            "live/origin/src/edge/", "live/service/src/edges/", "node/gateway/src/edge.", "node/src/edge.",
-            "node/src/config/edge.", "platform/outbound/",
+            "live/origin/src/edge/", "live/service/src/edges/", "node/gateway/src/edge.",
+            "node/src/edge.", "node/src/config/edge.", "platform/outbound/",
         ],
         scenarios: &["e2e/live/edges.", "e2e/reference."],
     },
@@ -342,13 +344,13 @@ pub(crate) const PARTS: &[Part] = &[
             "live/mixer/", "live/core/src/mix", "live/core/src/passthrough", "live/core/src/rtp/",
             "live/service/src/egress/", "live/service/src/forwarding/", "proto/src/egress",
             "state/rooms/src/egress/", "state/machine/src/egress/", "state/streams/src/links/",
-            "state/machine/src/path_claims/",
-            "state/calls/src/shares/", "state/machine/src/makers.", "live/service/src/routes/api/shares.",
-            "state/streams/src/mixes/", "live/service/src/routes/api/egress", "live/service/src/routes/egress/",
-            "live/service/src/routes/links.", "live/service/src/routes/targets.", "web/src/live/",
-            "live/mixer/src/thumbnail", "live/mixer/src/main.", "live/mixer/src/sandbox",
-            "platform/runtime/src/worker.rs/", "node/gateway/src/livekit/twirp/egress", "web/src/chat/",
-            "web/src/core/",
+            "state/machine/src/path_claims/", "state/calls/src/shares/",
+            "state/machine/src/makers.", "live/service/src/routes/api/shares.",
+            "state/streams/src/mixes/", "live/service/src/routes/api/egress",
+            "live/service/src/routes/egress/", "live/service/src/routes/links.",
+            "live/service/src/routes/targets.", "web/src/live/", "live/mixer/src/thumbnail",
+            "live/mixer/src/main.", "live/mixer/src/sandbox", "platform/runtime/src/worker.",
+            "live/service/src/server_api/egress", "web/src/chat/", "web/src/core/",
         ],
         scenarios: &[
             "e2e/live/cutoff.", "e2e/live/egress-limits.", "e2e/live/forwarding.",
@@ -360,7 +362,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "mini programs",
         sources: &[
             "live/service/src/rtmp_sessions/", "live/origin/src/registry/calls.",
-            "node/gateway/src/livekit/join/peerless.", "node/src/live/rtmp_sessions.",
+            "rooms/routes/src/livekit/join/peerless.", "node/src/streams.",
             "examples/mini-program/",
         ],
         scenarios: &["e2e/guides/calls-pages.", "e2e/live/mini-program.", "e2e/reference."],
@@ -369,10 +371,11 @@ pub(crate) const PARTS: &[Part] = &[
         name: "ingress",
         sources: &[
             "live/service/src/ingress/", "state/rooms/src/ingress/", "state/machine/src/ingress.",
-            "state/calls/src/shares/", "state/machine/src/makers.", "live/service/src/routes/api/shares.",
-            "live/service/src/routes/api/ingress.", "live/service/src/routes/ingress.", "live/mixer/",
-            "live/core/src/rtp/", "live/service/src/live_to_rtp/",
-            "node/gateway/src/livekit/twirp/ingress", "live/service/src/pull/ingress_url.",
+            "state/calls/src/shares/", "state/machine/src/makers.",
+            "live/service/src/routes/api/shares.", "live/service/src/routes/api/ingress.",
+            "live/service/src/routes/ingress.", "live/mixer/", "live/core/src/rtp/",
+            "live/service/src/live_to_rtp/", "live/service/src/server_api/ingress",
+            "live/service/src/pull/ingress_url.",
         ],
         scenarios: &["e2e/live/ingress", "e2e/reference."],
     },
@@ -381,7 +384,7 @@ pub(crate) const PARTS: &[Part] = &[
         sources: &[
             "live/core/src/record", "live/origin/src/record/", "live/service/src/recording/",
             "state/streams/src/recordings/", "media/live/src/recorded_assets/",
-            "node/gateway/src/livekit/twirp/egress",
+            "live/service/src/server_api/egress",
         ],
         scenarios: &[
             "e2e/library/recordings.", "e2e/live/recording", "e2e/reference.",
@@ -402,8 +405,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "library",
         sources: &[
             "media/", "state/library/src/library/", "node/src/library/", "platform/outbound/",
-            "state/machine/src/dates.", "state/machine/src/path_claims/",
-            "platform/formats/",
+            "state/machine/src/dates.", "state/machine/src/path_claims/", "platform/formats/",
         ],
         scenarios: &[
             "e2e/guides/video-site.", "e2e/library/bad-input.", "e2e/library/busy.",
@@ -415,8 +417,9 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "library playback",
         sources: &[
-            "media/package/", "media/library/src/playback/", "media/live/src/renditions/", "media/model/src/subtitles/",
-            "web/src/player/", "web/src/embed.", "web/src/words/", "platform/formats/",
+            "media/package/", "media/library/src/playback/", "media/live/src/renditions/",
+            "media/model/src/subtitles/", "web/src/player/", "web/src/embed.", "web/src/words/",
+            "platform/formats/",
         ],
         scenarios: &[
             "e2e/library/generated-files.", "e2e/library/headers.", "e2e/library/play",
@@ -427,8 +430,8 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "library tasks",
         sources: &[
-            "media/steps/src/inspect/", "media/model/", "media/sandbox/", "media/steps/", "media/tasks/",
-            "state/library/src/tasks/",
+            "media/steps/src/inspect/", "media/model/", "media/sandbox/", "media/steps/",
+            "media/tasks/", "state/library/src/tasks/",
         ],
         scenarios: &[
             "e2e/library/bad-input.", "e2e/library/busy.", "e2e/library/codes.",
@@ -441,8 +444,9 @@ pub(crate) const PARTS: &[Part] = &[
     Part {
         name: "library analysis",
         sources: &[
-            "media/sandbox/src/engines/", "media/steps/src/review/", "media/speech/src/scenes/", "media/speech/", "media/vision/",
-            "media/speech/src/dubbing/", "media/sandbox/src/onnx.rs/", "node/src/models/",
+            "media/sandbox/src/engines/", "media/steps/src/review/", "media/speech/src/scenes/",
+            "media/speech/", "media/vision/", "media/speech/src/dubbing/",
+            "media/sandbox/src/onnx.", "node/src/models/",
         ],
         scenarios: &[
             "e2e/library/captions.", "e2e/library/engines.", "e2e/library/erasing.",

@@ -44,9 +44,9 @@ pub(crate) const FIRST_SCENARIOS: &[&str] = &[
 const LATER_CRATES: &[&str] = &[
     // They are not the server.
     "examples/",
-    "fuzz",
     "loadgen",
     "sdk/",
+    "tests/fuzz",
     "xtask",
     // Its tests need nginx, GStreamer and a second FFmpeg.
     "live/origin",

@@ -47,7 +47,7 @@ const LONG_RUNS: &[(&str, &[&str])] = &[
             "media/sandbox/src/launcher.rs",
         ],
     ),
-    ("the step models", &["media/sandbox/src/engines/", "tests/models/"]),
+    ("the step models", &["media/sandbox/src/engines/", "media/sandbox/pins/", "tests/models/"]),
     ("the step swift", &["sdk/bindgen/", "sdk/ffi/", "sdk/swift/", "tests/swift/"]),
     (
         "the step upgrade",

@@ -50,7 +50,7 @@ fn is_source(path: &str) -> bool {
 /// Tests, benchmarks and fuzz targets are read one at a time: their length is no burden.
 pub(crate) fn is_test(path: &str) -> bool {
     let parts: Vec<&str> = path.split('/').collect();
-    parts.iter().any(|part| matches!(*part, "tests" | "benches" | "fuzz"))
+    parts.iter().any(|part| matches!(*part, "tests" | "benches"))
         || path.ends_with("/tests.rs")
         || path.contains(".test.")
 }

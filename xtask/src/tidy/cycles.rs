@@ -33,7 +33,7 @@ type Modules<'a> = BTreeMap<Path<'a>, Vec<Path<'a>>>;
 type Edges<'a> = BTreeMap<&'a [&'a str], BTreeSet<&'a [&'a str]>>;
 
 /// The shortest cycle of each module that is in one, and may not be.
-pub(crate) fn across_folders(files: &[File]) -> Vec<String> {
+pub(crate) fn check(files: &[File]) -> Vec<String> {
     let mut crates: BTreeMap<&str, Modules<'_>> = BTreeMap::new();
     for file in files.iter().filter(|file| !is_test(&file.path)) {
         let source = file.path.strip_suffix(".rs").and_then(|path| path.split_once("/src/"));
@@ -165,14 +165,14 @@ fn is_in_name(character: char) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{File, across_folders};
+    use super::{File, check};
 
     fn cycles(package: &str, files: &[(&str, &str)]) -> Vec<String> {
         let file = |(path, text): &(&str, &str)| File {
             path: format!("{package}/src/{path}"),
             text: Some((*text).to_owned()),
         };
-        across_folders(&files.iter().map(file).collect::<Vec<_>>())
+        check(&files.iter().map(file).collect::<Vec<_>>())
     }
 
     #[test]

@@ -117,7 +117,8 @@ impl Graph {
     pub(crate) fn member_with(&self, path: &str) -> Option<(&str, &str)> {
         let has_file =
             |folder: &str| path.strip_prefix(folder).is_some_and(|it| it.starts_with('/'));
-        let (id, folder) = self.members.iter().find(|(_, folder)| has_file(folder))?;
+        let around = self.members.iter().filter(|(_, folder)| has_file(folder));
+        let (id, folder) = around.max_by_key(|(_, folder)| folder.len())?;
         Some((id, folder))
     }
 

@@ -181,7 +181,7 @@ mod tests {
     fn broken(code: &str) -> Vec<String> {
         let file = |path: &str, text: &str| File { path: path.into(), text: Some(text.into()) };
         check(&[
-            file("notify/sms/src/down.rs", DECLARATION),
+            file("im/notify/src/sms/down.rs", DECLARATION),
             file("im/notify/src/sms/mod.rs", code),
             file(REFERENCE, "## Health findings\n`down`"),
         ])

@@ -6,60 +6,36 @@ use super::{File, edges::Graph};
 
 /// A crate may use those of its own folder, and of the folders before it.
 pub(crate) const ORDER: &[&str] = &[
-    "workspace-hack",
+    // Every crate has it for its tests, and it uses no crate of ours.
+    "xtask/workspace-hack",
     "proto",
-    "runtime",
-    "sfu",
-    "mesh",
-    "state",
-    // It describes the bodies of every part, and uses no crate of ours.
-    "proto/schema",
     "platform",
-    "storage",
+    "state",
+    "sfu",
     "cluster",
     "rooms",
     "live",
-    "phone",
     "im",
-    "notify",
+    "phone",
     "media",
-    "meetings",
-    "applications",
-    "operators",
-    "gateway",
-    "manual",
     "node",
     "sdk",
     "examples",
     "loadgen",
     "chaos",
-    "fuzz",
+    "tests",
     "xtask",
 ];
 
 /// Packages that decide and do nothing else.
 pub(crate) const PURE: &[&str] = &[
     "proto",
+    "platform-formats",
+    // It reaches every other crate of `state/`.
+    "state-registry",
     "sfu-rtp",
     "sfu-core",
     "sfu-relay",
-    "state-rooms",
-    "state-chat",
-    "proto",
-    "state-machine",
-    "state-calls",
-    "state-chat",
-    "state-chat",
-    "state-cluster",
-    "state-library",
-    "state-cluster",
-    "state-cluster",
-    "state-streams",
-    "state-telephony",
-    "state-registry",
-    "platform-formats",
-    "cluster-admin",
-    "rooms-signal",
     "live-core",
     "phone-core",
     "media-model",
@@ -86,15 +62,28 @@ pub(crate) const IMPURE: &[&str] = &[
 /// Raft knows nothing of what it replicates.
 pub(crate) const RAFT: &[&str] = &["cluster-raft"];
 /// What it replicates. Every other crate with domains reaches the last of these.
-pub(crate) const STATE: &[&str] = &["state-rooms", "state-chat", "state-machine"];
+pub(crate) const STATE: &[&str] = &["state-rooms", "state-machine"];
 
-/// The program's folder. Its package is named after the program, and it alone uses the gateway.
-const NODE: &str = "node";
-const GATEWAY: &str = "gateway";
-/// It replaces a library, and must have that one's name.
-const PATCH: &str = "cluster/base2histogram";
-/// It belongs to the crate around it, and is apart only so as to have no dependencies.
-const TRIGGER: &str = "xtask/workspace-hack/trigger";
+/// The crates at the top of the products that a change of chat's messages must not recompile.
+pub(crate) const BESIDE_CHAT: &[&str] = &["phone-service", "media-compat"];
+/// The crates that such a change edits.
+pub(crate) const CHAT: &[&str] = &["state-chat", "proto-chat"];
+
+/// The gateway serves the routes that the products hand to it, and knows none of them.
+pub(crate) const GATEWAY: &[&str] = &["gateway"];
+/// The lowest crate of each product.
+pub(crate) const PRODUCTS: &[&str] =
+    &["rooms-signal", "live-core", "state-chat", "proto-chat", "phone-core", "media-model"];
+
+/// The packages that are not named after their path, with their names.
+const OTHER_NAMES: &[(&str, &str)] = &[
+    // The program's name.
+    ("node", "stoa"),
+    // It replaces a library, and must have that one's name.
+    ("cluster/base2histogram", "base2histogram"),
+];
+/// The folders whose crates are named without the folder, since they are no layer that others use.
+const UNNAMED_FOLDERS: &[&str] = &["node/", "tests/", "xtask/"];
 
 /// Dependencies of any kind that point against `order`, and folders that are not in it.
 pub(crate) fn against_order(graph: &Graph, order: &[&str]) -> Vec<String> {
@@ -112,30 +101,23 @@ pub(crate) fn against_order(graph: &Graph, order: &[&str]) -> Vec<String> {
         for used in used.filter_map(|id| graph.members.get(id)) {
             if rank(used) > rank(path) {
                 broken.push(format!("{path} may not use {used}, whose folder comes later"));
-            } else if used == GATEWAY && ![NODE, GATEWAY].contains(&path.as_str()) {
-                broken.push(format!("{path} may not use {GATEWAY}: only {NODE} does"));
             }
         }
     }
     broken
 }
 
-/// Crates inside crates, and packages that are not named after their path.
-pub(crate) fn misplaced(graph: &Graph) -> Vec<String> {
-    let mut broken = Vec::new();
-
-    for (id, path) in &graph.members {
-        let is_inside = |outer: &&String| path != TRIGGER && path.starts_with(&format!("{outer}/"));
-        if let Some(outer) = graph.members.values().find(is_inside) {
-            broken.push(format!("{path} is a crate inside the crate {outer}"));
-        }
-
-        let name = path.replace('/', "-");
-        if path != NODE && path != PATCH && graph.name(id) != name {
-            broken.push(format!("the package in {path} must be named {name}"));
-        }
-    }
-    broken
+/// Packages that are not named after their path.
+pub(crate) fn misnamed(graph: &Graph) -> Vec<String> {
+    let name_of = |path: &str| {
+        let other = OTHER_NAMES.iter().find(|(folder, _)| *folder == path).map(|(_, name)| *name);
+        let short = UNNAMED_FOLDERS.iter().find_map(|folder| path.strip_prefix(folder));
+        other.or(short).unwrap_or(path).replace('/', "-")
+    };
+    let misnamed = graph.members.iter().filter(|(id, path)| graph.name(id) != name_of(path));
+    misnamed
+        .map(|(_, path)| format!("the package in {path} must be named {}", name_of(path)))
+        .collect()
 }
 
 /// Folders of the repository that have no row in the codemap of `page`, or several.

@@ -1,7 +1,7 @@
 //! Repository lints. Each rule takes data and returns what breaks it, so that each
 //! can be shown to fail.
 //!
-//! - [`layers`]: the order of the folders, and what no pure crate may reach
+//! - [`layers`]: the order of the folders, and which crates must not reach which
 //! - [`edges`]: the graph of dependencies, and the accepted licences
 //! - [`links`]: links between pages, and the manual's contents
 //! - [`budget`]: sizes of files (clippy counts lines of functions and arguments)
@@ -80,10 +80,12 @@ pub(crate) fn tidy() -> Result<()> {
     let deny = fs::read_to_string(at("deny.toml")).context("cannot read deny.toml")?;
     let mut broken = Vec::new();
     broken.extend(layers::against_order(&graph, layers::ORDER));
-    broken.extend(layers::misplaced(&graph));
+    broken.extend(layers::misnamed(&graph));
     broken.extend(layers::unmapped(&files, "ARCHITECTURE.md"));
     broken.extend(edges::reaching(&graph, layers::PURE, layers::IMPURE));
     broken.extend(edges::reaching(&graph, layers::RAFT, layers::STATE));
+    broken.extend(edges::reaching(&graph, layers::BESIDE_CHAT, layers::CHAT));
+    broken.extend(edges::reaching(&graph, layers::GATEWAY, layers::PRODUCTS));
     broken.extend(edges::unlicensed(&graph, &edges::strings_of(&deny, "allow")));
     broken.extend(edges::banned(&graph, &edges::strings_of(&deny, "deny")));
     broken.extend(targets::check(&graph, &files));
@@ -92,7 +94,7 @@ pub(crate) fn tidy() -> Result<()> {
     broken.extend(budget::files(&files));
     broken.extend(words::long_topics(&files));
     broken.extend(rebuilds::over_budget(&graph, rebuilds::FOLDER, rebuilds::BUDGETS));
-    broken.extend(cycles::across_folders(&files));
+    broken.extend(cycles::check(&files));
     broken.extend(spawns::direct(&files));
     broken.extend(levels::without_a_rule(&files));
     broken.extend(levels::below_floor(&files));

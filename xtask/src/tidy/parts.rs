@@ -5,7 +5,8 @@ use crate::parts::{Part, is_scenario_file, parts_of};
 
 const TABLE: &str = "xtask/src/parts.rs";
 /// The crates that no scenario runs.
-const TOOLS: &[&str] = &["fuzz", "workspace-hack", "xtask/workspace-hack/trigger", "xtask"];
+const TOOLS: &[&str] =
+    &["tests/fuzz", "xtask/workspace-hack", "xtask/workspace-hack/trigger", "xtask"];
 
 /// Files of scenarios and crates that belong to no part, and entries that name no file.
 pub(crate) fn check(parts: &[Part], graph: &Graph, files: &[File]) -> Vec<String> {

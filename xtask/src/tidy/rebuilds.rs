@@ -24,8 +24,9 @@ pub(crate) const BUDGETS: &[(&str, usize)] = &[
     ("state/cluster", 18),
     ("state/streams", 21),
     ("state/telephony", 18),
-    // Itself and the program. Whatever else linked it would be recompiled with every domain.
-    ("state/registry", 2),
+    // Itself, the replica and the program. Whatever else linked it would be recompiled with every
+    // domain.
+    ("state/registry", 3),
 ];
 
 /// The crates in `folder` that are over their budget, or have none.

@@ -1,5 +1,5 @@
-//! The node starts its tasks through the crate `spawn`. Clippy's `disallowed-methods` would hold
-//! tests and tools to that too.
+//! The node starts its tasks through `platform_runtime::spawn`. Clippy's `disallowed-methods` would
+//! hold tests and tools to that too.
 
 use super::{File, budget::is_test, layers::ORDER};
 
@@ -26,11 +26,15 @@ pub(super) fn direct(files: &[File]) -> Vec<String> {
 
 fn is_checked(path: &str) -> bool {
     let Some((folder, _)) = path.split_once('/') else { return false };
-    let users = ORDER.iter().skip_while(|name| **name != "runtime").skip(1);
+    let users = ORDER.iter().skip_while(|name| **name != "platform");
     let is_of_the_node = users.take_while(|name| **name != "sdk").any(|name| *name == folder);
 
     let is_source = path.ends_with(".rs") && path.contains("/src/");
     let is_for_tests = is_test(path) || path.ends_with("/testing.rs");
     let is_hot = HOT_PATHS.iter().any(|hot| path.starts_with(hot));
-    is_of_the_node && is_source && !is_for_tests && !is_hot
+    is_of_the_node
+        && is_source
+        && !is_for_tests
+        && !is_hot
+        && !path.starts_with("platform/runtime/")
 }

@@ -11,7 +11,7 @@ pub(crate) const WORKSPACE_HACK: &str = "workspace-hack";
 pub(super) fn check(graph: &Graph, files: &[File]) -> Vec<String> {
     let mut broken = Vec::new();
 
-    let others = graph.members.iter().filter(|(_, folder)| !folder.starts_with(WORKSPACE_HACK));
+    let others = graph.members.iter().filter(|(id, _)| !graph.name(id).starts_with(WORKSPACE_HACK));
     for (id, folder) in others {
         let has_hack = |edges: &BTreeMap<String, BTreeSet<String>>| {
             edges.get(id).into_iter().flatten().any(|used| graph.name(used) == WORKSPACE_HACK)

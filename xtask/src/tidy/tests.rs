@@ -44,7 +44,6 @@ fn an_edge_against_the_order_of_the_folders_is_reported() {
         broken(&[("proto", &["rooms-signal"])]),
         ["proto may not use rooms/signal, whose folder comes later"]
     );
-    assert_eq!(broken(&[("fuzz", &["gateway"])]), ["fuzz may not use gateway: only node does"]);
     assert_eq!(
         broken(&[("mystery", &["proto"])]),
         ["mystery is in none of the folders proto, rooms, gateway, node, fuzz"]
@@ -67,12 +66,21 @@ fn a_crate_that_recompiles_too_many_or_has_no_budget_is_reported() {
 }
 
 #[test]
-fn a_crate_inside_a_crate_or_with_another_name_than_its_path_is_reported() {
-    let mut nested = graph(&[("gateway", &["gateway-core", "rooms-signal"])]);
-    assert_eq!(layers::misplaced(&nested), ["gateway/core is a crate inside the crate gateway"]);
+fn a_crate_with_another_name_than_its_path_is_reported() {
+    let mut graph = graph(&[("gateway", &["rooms-signal"])]);
+    graph.members.insert("gateway".into(), "node/gateway".into());
+    assert!(layers::misnamed(&graph).is_empty());
 
-    nested.members.insert("gateway-core".into(), "rooms/core".into());
-    assert_eq!(layers::misplaced(&nested), ["the package in rooms/core must be named rooms-core"]);
+    graph.members.insert("gateway".into(), "rooms/core".into());
+    assert_eq!(layers::misnamed(&graph), ["the package in rooms/core must be named rooms-core"]);
+}
+
+#[test]
+fn a_file_belongs_to_the_innermost_crate_around_it() {
+    let graph = graph(&[("node", &["node-gateway"])]);
+    let folder = |path| graph.member_with(path).map(|(_, folder)| folder);
+    assert_eq!(folder("node/gateway/src/lib.rs"), Some("node/gateway"));
+    assert_eq!(folder("node/src/lib.rs"), Some("node"));
 }
 
 #[test]
@@ -316,7 +324,7 @@ fn a_cycle_through_a_folder_is_reported() {
     let with = |config: &str| {
         let live =
             file("node/src/live/pull.rs", "use crate::{\n    clock::{a, b},\n    config,\n};");
-        cycles::across_folders(&[live, file("node/src/config.rs", config)])
+        cycles::check(&[live, file("node/src/config.rs", config)])
     };
     assert_eq!(with("use crate::live::Access;"), ["node: cycle live -> config -> live"]);
     assert!(with("/// See [`crate::live`].\nuse crate::{clock::{a, live}};").is_empty());
