@@ -10,6 +10,8 @@
 //! are then applied in the order of the list in [`start`]. Streams come before the secrets, so that
 //! an edge that is shut out gets no new keys.
 //!
+//! **Routes** are merged in the order of that list, and a stage of the stop begins in the reverse.
+//!
 //! **Drain.** New sessions are refused, and all parts send their clients away at once.
 //!
 //! **Stop.** The parts go through the [`Stage`]s, between the node's own steps:

@@ -18,10 +18,10 @@ test("the manual's cargo install gives a program with its pages and its commit",
   assert.ok(version.startsWith(`stoa ${VERSION} (${commit.slice(0, 7)}`), version);
   const node = await StoaNode.start({ dev: true, program });
   t.after(() => node.stop());
-  const paths = (await git("ls-tree", "-r", "--name-only", `${commit}:gateway/pages`)).split("\n");
+  const paths = (await git("ls-tree", "-r", "--name-only", `${commit}:node/gateway/pages`)).split("\n");
   assert.ok(paths.includes("index.html"));
   for (const path of paths.filter((path) => !path.endsWith(".br"))) {
     const served = await (await fetch(`${node.http}/${path}`)).text();
-    assert.ok(served.trim() === (await git("show", `${commit}:gateway/pages/${path}`)), path);
+    assert.ok(served.trim() === (await git("show", `${commit}:node/gateway/pages/${path}`)), path);
   }
 });

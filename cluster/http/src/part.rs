@@ -77,7 +77,8 @@ pub enum Stage {
 pub struct Routes {
     /// The REST API, which answers a wrong method with problem details.
     pub rest: Endpoints<()>,
-    /// Routes with errors of their own form, such as sockets, WHIP and playback.
+    /// Routes with errors of their own form, such as sockets, WHIP and playback. Uploads and
+    /// schemas count only in [`Self::rest`].
     pub protocols: Endpoints<()>,
     /// Services of the server API.
     pub services: Vec<Arc<dyn twirp::Service>>,

@@ -27,10 +27,10 @@ const OTHER_NAMES: [(&str, &str); 12] = [
 
 /// Crates whose bare name asks for everything that they say, and for nothing else. Ours are named
 /// after their folder, such as `sfu_shard`.
-const CRATE_PREFIXES: [&str; 24] = [
-    "axum", "cluster", "gateway", "h2", "hyper", "im", "is", "live", "media", "node", "openraft",
-    "phone", "platform", "proto", "quinn", "reqwest", "rooms", "rustls", "sfu", "sled", "state",
-    "stoa", "str0m", "tantivy",
+const CRATE_PREFIXES: [&str; 23] = [
+    "axum", "cluster", "gateway", "h2", "hyper", "im", "is", "live", "media", "openraft", "phone",
+    "platform", "proto", "quinn", "reqwest", "rooms", "rustls", "sfu", "sled", "state", "stoa",
+    "str0m", "tantivy",
 ];
 
 /// What is logged.

@@ -270,21 +270,3 @@ pub struct AccountCounts {
     /// Conversations it pinned.
     pub pinned: u32,
 }
-
-/// A login as shown in lists: nothing secret.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DeviceInfo {
-    pub device: DeviceId,
-    /// The login.
-    pub session: SessionId,
-    /// What it runs on.
-    pub platform: Platform,
-    /// What its owner calls it.
-    pub name: String,
-    /// When it logged in.
-    pub since: LogTime,
-    /// When its refresh token was last changed.
-    pub refreshed_at: LogTime,
-    /// When its refresh token ends.
-    pub expires_at: LogTime,
-}

@@ -1,4 +1,4 @@
-// How search compares texts. The rules, and the reasons for them, are those of the crate `state-folding`, so that the
+// How search compares texts. The rules, and the reasons for them, are those of `proto::folding`, so that the
 // device finds what the server finds. Both are tested with tests/conformance/search-vectors.json.
 
 /** Further terms of a query are not looked for. */

@@ -28,8 +28,6 @@ use crate::{
     orientation::Orientation,
 };
 
-/// Length of the number that says how long a file is, in bytes.
-pub const DURATION_BYTES: usize = 4;
 /// The longest configuration record that is accepted, in bytes: parameter sets are a few hundred.
 const RECORD_BYTES_MAX: usize = 64 * 1024;
 /// The movie timescale.
@@ -43,7 +41,7 @@ pub struct InitSegment {
     /// The codecs by their names of RFC 6381, with commas between them.
     pub codecs: String,
     /// Where the length of the whole, in milliseconds, may be written once it is known:
-    /// [`DURATION_BYTES`] bytes, big-endian.
+    /// four bytes, big-endian.
     pub duration_at: u64,
 }
 

@@ -24,7 +24,7 @@ pub use self::{
     },
     fragment::{Fragment, Fragmenter},
     index::{INDEX_END_BYTES, Index},
-    init_segment::{DURATION_BYTES, InitSegment},
+    init_segment::InitSegment,
     interleaver::{GAP_US_MAX, InterleavedUnit, Interleaver, Purpose},
 };
 use crate::{

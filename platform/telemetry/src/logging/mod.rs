@@ -208,7 +208,8 @@ mod tests {
         let line = logged("info", || log_everywhere(FORGED));
         let text = r"é\r\n\u{1b}[2J\u{9b}\u{2028}\u{202e}";
         let fields = format!("{text} shown={text} quoted=\"{text}\" error={text} last=7");
-        let expected = format!("session{{room={text}}}: crate::logging::tests: {fields}\n");
+        let expected =
+            format!("session{{room={text}}}: platform_telemetry::logging::tests: {fields}\n");
         assert_eq!(line.split_once(" INFO ").unwrap().1, expected);
     }
 

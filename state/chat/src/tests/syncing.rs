@@ -286,7 +286,7 @@ proptest! {
                 let head = (view.head, view.first, view.revision, view.version, view.at, view.members);
                 let unread = (view.unread, view.thread_unread, view.no_unread, view.first_visible);
                 let peer = (view.peer_read, view.peer_delivered);
-                (view.id.clone(), view.title.clone(), head, unread, peer)
+                (view.id.clone(), view.title.clone(), view.active_at, head, unread, peer)
             };
             device.conversations.values().map(shown).collect()
         };

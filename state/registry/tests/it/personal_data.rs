@@ -13,8 +13,10 @@ const MAKERS: [&str; 4] = ["Table::of::<", "Table::with_tag(", "Makers::with_tag
 /// What a domain has that removes a person's rows.
 const ERASERS: [&str; 2] = ["fn erase(", "AccountState::Deleted"];
 
-/// The crates in `state` that have no domain. Chat's tables are read from its keys.
-const WITHOUT_DOMAINS: [&str; 4] = ["chat", "folding", "registry", "rooms"];
+/// The crates in `state` that have no domain.
+const WITHOUT_DOMAINS: [&str; 2] = ["registry", "rooms"];
+/// The modules that name the rows of chat's rules, whose tables are read from `chat/src/key.rs`.
+const OF_CHAT_RULES: [&str; 5] = ["chat_table", "key", "query", "remains", "restore"];
 
 /// The top-level module, and the name in it.
 type TableName = (String, String);
@@ -58,7 +60,9 @@ fn add_modules(root: &Path, modules: &mut BTreeMap<String, String>) {
             paths.extend(fs::read_dir(path).unwrap().map(|entry| entry.unwrap().path()));
         } else {
             let top = path.strip_prefix(root).unwrap().iter().next().unwrap();
-            let module = top.to_str().unwrap().trim_end_matches(".rs").to_string();
+            // The folder `domain` is chat's. The machine's `domain.rs` has the trait.
+            let name = if top == "domain" { "chat" } else { top.to_str().unwrap() };
+            let module = name.trim_end_matches(".rs").to_string();
             modules.entry(module).or_default().push_str(&fs::read_to_string(&path).unwrap());
         }
     }
@@ -97,7 +101,8 @@ fn tables() -> BTreeSet<TableName> {
     let mut add = |module: &str, name: &str| tables.insert((module.to_string(), name.to_string()));
 
     // `Table` itself, and the function by which SMS makes the tables of its list.
-    for (module, source) in modules.iter().filter(|(module, _)| *module != "table") {
+    let is_read = |module: &str| module != "table" && !OF_CHAT_RULES.contains(&module);
+    for (module, source) in modules.iter().filter(|(module, _)| is_read(module)) {
         for name in tables_in(source).into_iter().filter(|name| *name != "table") {
             add(module, name);
         }
@@ -131,6 +136,7 @@ fn every_table_says_whether_it_holds_personal_data() {
 fn a_module_whose_tables_are_erased_has_code_for_that() {
     let modules = modules();
     for ((module, name), _) in declarations().iter().filter(|(_, holds)| **holds == "erased") {
+        let module = if module == "chat_files" { "files" } else { module };
         let has_eraser = ERASERS.iter().any(|eraser| modules[module].contains(eraser));
         assert!(has_eraser, "nothing erases {name}: implement Domain::erase in {module}");
     }
