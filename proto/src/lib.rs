@@ -13,12 +13,13 @@
 //!
 //! Codemap: [`id`] identifiers; [`time`] log time and media time; [`mod@unit`] bit rates; [`media`]
 //! RTP newtypes, kinds, codecs, layers; [`grant`] what a token allows; [`room`] the replicated
-//! model, its commands, events and refusals; [`im`] the same of chat; [`egress`] rooms sent out as
-//! streams; [`ingress`] streams that come into rooms; [`store`] ordered rows and their changes;
-//! [`recorded_file`] recordings and screenshots; [`lease`] leases of jobs; [`level`] feature
-//! levels; [`cluster`] whose data something is; [`error`] stable codes; [`backoff`] delays of
-//! retries; [`application`] who owns a name; [`link_keys`] what signs URLs; [`folding`] how
-//! search compares texts; [`bits`] a reader for the headers of codecs; [`utc`] dates as text.
+//! model, its commands, events and refusals; [`im`] the ids, accounts and refusals of chat;
+//! [`egress`] rooms sent out as streams; [`ingress`] streams that come into rooms; [`store`]
+//! ordered rows and their changes; [`recorded_file`] recordings and screenshots; [`lease`] leases
+//! of jobs; [`level`] feature levels; [`cluster`] whose data something is; [`error`] stable codes;
+//! [`backoff`] delays of retries; [`application`] who owns a name; [`link_keys`] what signs URLs;
+//! [`folding`] how search compares texts; [`bits`] a reader for the headers of codecs; [`utc`]
+//! dates as text.
 #![no_std]
 extern crate alloc;
 
