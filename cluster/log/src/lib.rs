@@ -21,10 +21,10 @@
 //! ```
 //!
 //! Codemap: `client` submit and read; `catch_up` before an answer; `screening` refusal before the
-//! log; `subscription`; `dispatch` outcomes to submitters and subscribers; `replica` the state
-//! machine on the apply thread; `log` the interface to the log; `memory` a log of one node;
-//! `timers` due commands and shared ticks; [`jobs`] leases and workers; `metering` usage;
-//! `endings` waiting for the end of a key or an operator.
+//! log; `subscription`; `ordered` commands of handlers; `dispatch` outcomes to submitters and
+//! subscribers; `replica` the state machine on the apply thread; `log` the interface to the log;
+//! `memory` a log of one node; `timers` due commands and shared ticks; [`jobs`] leases and workers;
+//! `metering` usage; `endings` waiting for the end of a key or an operator.
 
 mod catch_up;
 mod client;
@@ -34,6 +34,7 @@ pub mod jobs;
 mod log;
 mod memory;
 mod metering;
+mod ordered;
 mod replica;
 mod screening;
 mod subscription;
@@ -52,6 +53,7 @@ pub use self::{
     log::Log,
     memory::MemoryLog,
     metering::{count_limit_refusal, counted_refusal, forget_limit_refusals},
+    ordered::OrderedSubmitter,
     replica::{Outcome, Replica},
     screening::{CommandSender, Screening},
     subscription::{Submitter, Subscription, Update},

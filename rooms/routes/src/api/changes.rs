@@ -1,13 +1,14 @@
 //! The calls of the server API and of hosts that only change rooms. Each is one command, which goes
 //! straight to the log.
 //!
-//! Two things order such a command against joins and sessions. It is screened, and a rejection
-//! counts only after the node has caught up, so it finds a participant whose join is still on its
-//! way. And its caller is answered only when this node's control loop has handled its events, so
-//! whatever the caller does next meets the change there too.
+//! The log orders such a command after every join that is already proposed. Its caller is answered
+//! only when this node's control loop has handled its events, so whatever the caller does next
+//! meets the change there too.
+
+use std::sync::Arc;
 
 use cluster_http::overloaded;
-use cluster_log::{CommandSender, Screening, Subscription, Update};
+use cluster_log::{CommandSender, Demand, Screening};
 use proto::{
     application::LimitReached,
     error::{ErrorCode, NodeError},
@@ -43,7 +44,10 @@ impl RoomsApi {
         } else {
             let (opening, specs) = (Some(opening), agents);
             let command = AgentCommand::EnsureDispatches { room: room.clone(), opening, specs };
-            self.apply::<Agents, Agents>(room, &command).await?
+            let state = self.apply::<Agents, Agents>(room, &command).await?;
+            // The command checks the room's application only if it opens the room.
+            state.permit(room.as_str(), Demand::Unmetered, self.log.now())?;
+            state
         };
         shown_room(&state, room)
     }
@@ -54,7 +58,7 @@ impl RoomsApi {
         room: &RoomName,
         identity: &Identity,
         actions: Vec<ParticipantAction>,
-    ) -> Result<State, NodeError> {
+    ) -> Result<Arc<State>, NodeError> {
         let of = |action| RoomAction::Participant { identity: identity.clone(), sid: None, action };
         self.change_room(room, actions.into_iter().map(of).collect()).await
     }
@@ -64,38 +68,34 @@ impl RoomsApi {
         &self,
         room: &RoomName,
         actions: Vec<RoomAction>,
-    ) -> Result<State, NodeError> {
+    ) -> Result<Arc<State>, NodeError> {
         let commands: Vec<_> =
             actions.into_iter().map(|action| RoomCommand { room: room.clone(), action }).collect();
         match commands.as_slice() {
-            [command] => self.apply::<RoomTransactions, Rooms>(room, command).await,
-            _ => self.apply::<RoomTransactions, RoomTransactions>(room, &commands).await,
+            [command] => self.apply::<Rooms, Rooms>(room, command).await,
+            _ => self.apply::<Rooms, RoomTransactions>(room, &commands).await,
         }
     }
 
-    /// Submits a command of `C`. Only a subscription learns the state right after a command, so
-    /// this takes one of `S`, which should have few events: transactions have none of their
-    /// own.
-    async fn apply<S, C>(&self, room: &RoomName, command: &C::Command) -> Result<State, NodeError>
+    /// Submits a command of `C`, which traces attribute to `S`, in the order of its room.
+    async fn apply<S, C>(
+        &self,
+        room: &RoomName,
+        command: &C::Command,
+    ) -> Result<Arc<State>, NodeError>
     where
         S: Domain,
         C: Domain<Output = S::Output, Reject = S::Reject>,
     {
-        let mut updates = Subscription::<S, ()>::new(&self.log);
-        let sender = CommandSender::new(room, Screening::Always);
-        updates.submitter().submit_from::<C>(sender, command, ());
-        let applied = async {
-            loop {
-                if let Update::Done((), outcome) = updates.next().await {
-                    return outcome.map(drop).map_err(NodeError::from);
-                }
-            }
-        };
+        let sender = CommandSender::new(room, Screening::AfterRejection);
+        let applied = self.submitter.submit::<S, C>(sender, command);
         let outcome = timeout(self.limits.answer_after_max, applied).await;
-        outcome.map_err(|_| overloaded())?.inspect_err(count_limit_refusal)?;
+        let outcome = outcome.map_err(|_| overloaded())?.map_err(NodeError::from);
+        let state = outcome.inspect_err(count_limit_refusal)?;
 
-        self.rooms.call(AdminCall::CatchUp).await?;
-        Ok(updates.state().clone())
+        // The change is made, so a control loop that is busy or has stopped cannot refuse it.
+        let _not_yet_handled = self.rooms.call(AdminCall::CatchUp).await;
+        Ok(state)
     }
 }
 

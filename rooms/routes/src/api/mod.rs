@@ -10,6 +10,7 @@ use std::{ops::Deref, sync::Arc};
 
 use axum::extract::FromRef;
 use cluster_http::{ApiState, forward::Forwarder};
+use cluster_log::OrderedSubmitter;
 use rooms_signal::node_api::{Requests, RoomsClient};
 
 use self::arrivals::WaitingCalls;
@@ -30,6 +31,7 @@ pub struct RoomsApi {
     pub(crate) requests: Requests,
     pub(crate) forwarder: Arc<dyn Forwarder>,
     waiting_calls: Arc<WaitingCalls>,
+    submitter: OrderedSubmitter,
 }
 
 impl RoomsApi {
@@ -46,6 +48,7 @@ impl RoomsApi {
             config: Arc::new(config),
             back_end_rpcs: Arc::default(),
             waiting_calls: Arc::default(),
+            submitter: OrderedSubmitter::new(&api.log),
             api,
             requests,
             forwarder,
