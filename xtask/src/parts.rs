@@ -62,7 +62,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "cluster",
         sources: &[
             "cluster/", "proto/src/level/", "state/machine/src/jobs/", "state/cluster/src/joins/",
-            "node/src/cli.", "node/src/log.", "node/src/upkeep.", "chaos/",
+            "node/src/cli.", "node/src/log.", "node/replica/", "node/src/upkeep.", "chaos/",
             "platform/runtime/src/background/",
         ],
         scenarios: &[
@@ -108,7 +108,7 @@ pub(crate) const PARTS: &[Part] = &[
         name: "rooms",
         sources: &[
             "rooms/", "state/rooms/", "state/machine/src/rooms.", "state/calls/src/data_blobs/",
-            "state/streams/src/forwarding.", "state/calls/src/notes/", "node/gateway/src/twirp/",
+            "state/streams/src/forwarding.", "state/calls/src/notes/", "node/gateway/src/twirp.",
             "cluster/http/src/twirp/", "node/gateway/src/forward/", "live/service/src/routes/api/",
             "live/service/src/routes/api/viewing.", "live/service/src/routes/api/shares.",
         ],

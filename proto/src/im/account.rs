@@ -5,7 +5,7 @@ use core::{fmt, time::Duration};
 
 use serde::{Deserialize, Serialize};
 
-use super::id::{ClientKey, DeviceId, SessionId};
+use super::id::{ClientKey, SessionId};
 use crate::time::LogTime;
 
 /// Longest credential hash, in bytes.

@@ -8,22 +8,16 @@ pub(crate) const FOLDER: &str = "state/";
 
 /// The most crates that an edit recompiles in a build without tests, the edited one included.
 pub(crate) const BUDGETS: &[(&str, usize)] = &[
-    // The core, and the rules below it, which nearly every service needs.
-    ("state/chat", 50),
-    ("proto/src/folding", 55),
-    ("state/machine", 47),
-    ("state/rooms", 49),
-    // What chat's services and storage share.
-    ("state/chat", 28),
-    // The domains of one part: about half of the 37 of the one crate that they once shared.
-    ("state/calls", 18),
-    ("state/chat", 18),
+    // The core, and the rules below it, which nearly every part needs.
+    ("state/machine", 35),
+    ("state/rooms", 36),
+    // The domains of one product. Chat's use those of calls and streams.
+    ("state/calls", 22),
+    ("state/chat", 14),
     ("state/cluster", 18),
-    ("state/library", 19),
-    ("state/cluster", 18),
-    ("state/cluster", 18),
-    ("state/streams", 21),
-    ("state/telephony", 18),
+    ("state/library", 16),
+    ("state/streams", 24),
+    ("state/telephony", 23),
     // Itself, the replica and the program. Whatever else linked it would be recompiled with every
     // domain.
     ("state/registry", 3),

@@ -36,8 +36,13 @@ enum Change {
 
 /// Starts the tasks.
 pub(crate) fn start<F: crate::FileDomain>(store: &Store) {
+    spawn(store, follow::<F>(store.clone(), store.0.node.log.subscribe(), file_change));
+    start_others(store);
+}
+
+/// It is not generic, so that its tasks are compiled here and not in the caller.
+fn start_others(store: &Store) {
     let node = Arc::clone(&store.0.node);
-    spawn(store, follow::<F>(store.clone(), node.log.subscribe(), file_change));
     spawn(store, follow::<blobs::Blobs>(store.clone(), node.log.subscribe(), blob_change));
     spawn(store, follow::<objects::Objects>(store.clone(), node.log.subscribe(), copy_change));
 
