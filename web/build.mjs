@@ -1,6 +1,6 @@
-// The build of the pages. `node build.mjs` updates node/gateway/pages/ and node/manual/bundle/, which are committed; `--check`
-// fails if that would change them. `--tests` bundles the unit tests into build/tests/; `--harness` builds the tile
-// harness, a page for looking at layouts, into build/harness/.
+// The build of the pages. `node build.mjs` updates node/gateway/pages/ and node/manual/bundle/, which are committed;
+// `--check` fails if that would change them. `--tests` bundles the unit tests into build/tests/; `--harness` builds the
+// tile harness, a page for looking at layouts, into build/harness/.
 import { createHash } from "node:crypto";
 import { readFile, readdir, rm, mkdir, writeFile } from "node:fs/promises";
 import { basename, dirname, extname, join, relative } from "node:path";

@@ -1,5 +1,6 @@
-// Decrypts Web Push bodies with npm's http_ece, for the tests of im/notify/src/providers. The arguments are the receiver's
-// private key and authentication secret; each line read is a body, and each line written its text. All in base64url.
+// Decrypts Web Push bodies with npm's http_ece, for the tests of im/notify/src/providers. The arguments are the
+// receiver's private key and authentication secret; each line read is a body, and each line written its text. All in
+// base64url.
 
 import { createECDH } from "node:crypto";
 import { createInterface } from "node:readline";

@@ -99,6 +99,7 @@ pub fn trash(rows: &dyn View, limit: usize) -> Vec<FileId> {
     TRASH.list(rows, &[], limit)
 }
 
+/// Writes a new file, and lists it.
 pub fn insert(tx: &mut Transaction<'_>, file: &File) {
     for (table, key) in listings(file) {
         table.put(tx, &key, &file.id);
@@ -136,6 +137,7 @@ pub fn remove_reference(tx: &mut Transaction<'_>, id: FileId) {
     });
 }
 
+/// Removes a file from the rows, the lists and the sums.
 pub fn remove(tx: &mut Transaction<'_>, file: &File) {
     for (table, key) in listings(file) {
         table.remove(tx, &key);
@@ -144,6 +146,8 @@ pub fn remove(tx: &mut Transaction<'_>, file: &File) {
     FILES.remove(tx, &file.id.0);
 }
 
+/// The key in [`EXPIRIES`] of a file that expires at `at`.
+#[must_use]
 pub fn expiry_key(at: LogTime, id: FileId) -> Vec<u8> {
     [&at.0.to_be_bytes()[..], &id.0].concat()
 }

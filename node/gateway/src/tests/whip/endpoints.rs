@@ -312,6 +312,9 @@ async fn a_refused_track_or_offer_refuses_the_session_and_it_leaves() {
     assert!(matches!(stage.message(&guest).await, SessionMessage::Leave { .. }));
     assert_eq!(problem(posted.await.unwrap()).await, (403, "NotPermitted".to_owned()));
 
+    for who in [publisher("ada"), participant("eve", &[])] {
+        testing::enter(&stage.log, "a", who).await;
+    }
     let posted = stage.post("/whep/a", &testing::joiner("eve", "a"), &receiving());
     stage.call(|_| Ok(AdminAnswer::Participants(vec![publisher("ada")]))).await;
     let guest = stage.join(vec![publisher("ada")]).await;
