@@ -38,7 +38,8 @@ const NOT_FOUND: &str = "status/404.html";
 /// Every file of the book, by its address below `/docs/`.
 pub(crate) fn book() -> io::Result<BTreeMap<String, Vec<u8>>> {
     let contents = Contents::parse(&read_text(CONTENTS)?);
-    let layout = Layout { template: read_text("node/manual/assets/page.html")?, contents: &contents };
+    let layout =
+        Layout { template: read_text("node/manual/assets/page.html")?, contents: &contents };
     let mut links = Links::new(&contents);
     let mut files: BTreeMap<String, Vec<u8>> = BTreeMap::new();
     let mut searched_pages = Vec::new();

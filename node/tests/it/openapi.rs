@@ -43,7 +43,9 @@ fn every_operation_has_a_topic_whose_page_is_in_that_part_of_the_manual() {
         for operation in operations(&document) {
             let Some(topic) = operation["x-topic"].as_str() else {
                 let id = &operation["operationId"];
-                panic!("{id} has no topic: add its path to node/gateway/src/rest/openapi/topics.rs");
+                panic!(
+                    "{id} has no topic: add its path to node/gateway/src/rest/openapi/topics.rs"
+                );
             };
             used.insert(topic);
         }

@@ -253,9 +253,9 @@ fn prose_has_a_width_and_code_has_its_formatter() {
 fn a_task_that_the_node_starts_by_tokio_itself_is_reported() {
     let reported = |path: &str, text: &str| spawns::direct(&[file(path, text)]).len();
     let direct = "tokio::spawn(run());\ntask::spawn_blocking(read);\n";
-    assert_eq!(reported("gateway/src/a.rs", direct), 2);
-    assert_eq!(reported("gateway/src/a.rs", "spawn::task(run());\n"), 0);
-    assert_eq!(reported("gateway/src/a.rs", &format!("\n#[cfg(test)]\nmod tests {{{direct}")), 0);
+    assert_eq!(reported("node/src/a.rs", direct), 2);
+    assert_eq!(reported("node/src/a.rs", "spawn::task(run());\n"), 0);
+    assert_eq!(reported("node/src/a.rs", &format!("\n#[cfg(test)]\nmod tests {{{direct}")), 0);
     for path in [
         "node/gateway/src/tests.rs",
         "sfu/turn/src/a.rs",
@@ -333,7 +333,8 @@ fn a_cycle_through_a_folder_is_reported() {
 #[test]
 fn a_test_file_or_a_crate_of_no_part_is_reported_and_so_is_an_entry_without_a_file() {
     let table = [Part { name: "rooms", sources: &["rooms/"], scenarios: &["e2e/room."] }];
-    let graph = graph(&[("rooms-control", &[]), ("fuzz", &[])]);
+    let mut graph = graph(&[("rooms-control", &[]), ("fuzz", &[])]);
+    graph.members.insert("fuzz".into(), "tests/fuzz".into());
     let broken = |paths: &[&str]| {
         let files: Vec<File> = paths.iter().map(|path| file(path, "")).collect();
         parts::check(&table, &graph, &files).join("\n")
