@@ -3,7 +3,7 @@
 //!
 //! The log orders such a command after every join that is already proposed. Its caller is answered
 //! only when this node's control loop has handled its events, so whatever the caller does next
-//! meets the change there too.
+//! meets the change there too, unless that loop is overloaded or has stopped.
 
 use std::sync::Arc;
 
@@ -77,7 +77,8 @@ impl RoomsApi {
         }
     }
 
-    /// Submits a command of `C`, which traces attribute to `S`, in the order of its room.
+    /// Submits a command of `C`, which traces attribute to `S`. These commands keep their order
+    /// within a room, but a removal or a mute, which the control loop submits, may overtake one.
     async fn apply<S, C>(
         &self,
         room: &RoomName,
