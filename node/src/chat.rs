@@ -40,7 +40,8 @@ pub(crate) fn start(
         limits: limits(config),
         ..im_server::Config::new(config.chat_secrets().current)
     };
-    let (mesh, cluster) = (cluster.mesh(), cluster.clone());
+    let mesh = cluster.mesh();
+    let cluster = cluster.clone();
     let voters = move || {
         let nodes = cluster.status().nodes.into_iter();
         nodes.filter(|(_, (_, role))| *role == Role::Voter).map(|(node, _)| node).collect()

@@ -71,7 +71,8 @@ pub(crate) async fn serve(config: Config) -> anyhow::Result<()> {
     let routes = live_origin::http::router(registry.clone(), hls.clone())
         .merge(uplink.router())
         .merge(telemetry::edge_metrics(shards.clone(), registry.clone())?);
-    let (limiter, health) = (RequestLimiter::new(http.limits), health(uplink.clone(), registry));
+    let limiter = RequestLimiter::new(http.limits);
+    let health = health(uplink.clone(), registry);
     let whep = EdgeHost { playback, limiter, ice, health: Arc::clone(&health) }.routes();
     let routes = Routes { files: Some(hls.files()), ..whep }.with_protocol(routes, &[]);
     let mut server = spawn::task(gateway::serve_edge(&http, routes, health, http_listener));

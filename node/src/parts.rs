@@ -87,7 +87,8 @@ mod tests {
 
     #[test]
     fn a_reload_that_one_part_refuses_changes_no_other() {
-        let (first, config) = (Reloadable::new(0), Config::default());
+        let first = Reloadable::new(0);
+        let config = Config::default();
         let parts = Parts::default().with_settings(first.clone(), |_| Ok(1));
         drop(parts.prepare_reload(&config).unwrap());
         assert_eq!(*first.get(), 0);

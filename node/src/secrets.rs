@@ -44,7 +44,8 @@ impl SecretHolders {
     pub(crate) fn follower(&self, config: &Config) -> KeyringFollower {
         // The registrar keeps the follower, which therefore must not keep the registrar.
         let Self { shared, live, chat, library, turn, webhooks } = self.clone();
-        let (config, sip_secrets) = (config.clone(), shared.sip_secrets);
+        let config = config.clone();
+        let sip_secrets = shared.sip_secrets;
         Box::new(move |keyring: &Keyring| {
             let config = Config { keyring: keyring.clone(), ..config.clone() };
             let access = crate::live::access(&config);

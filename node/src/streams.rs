@@ -56,7 +56,8 @@ pub(crate) fn start(
         let process = Arc::clone(&process);
         Box::pin(async move { process.readiness().await == Some(Ok(())) })
     });
-    let (calls, mesh) = (calls.state().clone(), base.cluster.mesh());
+    let calls = calls.state().clone();
+    let mesh = base.cluster.mesh();
     LivePart::start(Arc::clone(live), api, links, calls, &mesh, readiness)
 }
 

@@ -22,7 +22,8 @@ pub(crate) async fn start_on_node(
     tls: &Tls,
     http: &Handoff,
 ) -> anyhow::Result<(Option<Turn>, IceServers)> {
-    let (routes, tcp) = (media.routes.clone(), media.tcp.clone());
+    let routes = media.routes.clone();
+    let tcp = media.tcp.clone();
     start(&base.config, &base.addresses, routes, tcp, base.clock(), tls, http.clone()).await
 }
 

@@ -193,7 +193,9 @@ fn follow_removal(
     api: &ApiState,
     process: &Arc<Process>,
 ) -> JoinHandle<()> {
-    let (api, streams, process) = (api.clone(), media.live.registry(), Arc::clone(process));
+    let api = api.clone();
+    let streams = media.live.registry();
+    let process = Arc::clone(process);
     spawn::task(base.store.clone().follow_removal(move |is_leaving| {
         api.set_leaving(is_leaving);
         streams.set_leaving(is_leaving);

@@ -199,7 +199,8 @@ async fn complete(
     let is_read = matches!(*request.method(), Method::GET | Method::HEAD);
     // What is only read may be cached for all origins. Otherwise some clients look for their own.
     let origin = request.headers().get(header::ORIGIN).filter(|_| !is_read).cloned();
-    let (is_options, path) = (*request.method() == Method::OPTIONS, request.uri().path());
+    let is_options = *request.method() == Method::OPTIONS;
+    let path = request.uri().path();
     let is_asked = is_options && is_for_media(path);
     let upload = uploads.iter().find(|upload| is_options && upload.covers(path));
     let mut response = next.run(request).await;
@@ -248,15 +249,15 @@ fn is_for_media(path: &str) -> bool {
 /// Encoders are given URLs of WHIP and WHEP that end in one.
 async fn normalise_path(request: Request) -> Request {
     let path = request.uri().path();
-    let mut mended = path.trim_start_matches('/');
+    let mut trimmed = path.trim_start_matches('/');
     if is_for_media(path) {
-        mended = mended.trim_end_matches('/');
+        trimmed = trimmed.trim_end_matches('/');
     }
-    if mended.len() + 1 >= path.len() {
+    if trimmed.len() + 1 >= path.len() {
         return request;
     }
-    let mended = format!("/{mended}");
-    with_path(request, &mended)
+    let trimmed = format!("/{trimmed}");
+    with_path(request, &trimmed)
 }
 
 /// Tencent Cloud's SDKs send every action to `/`, and name it in a header.

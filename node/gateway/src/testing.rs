@@ -114,7 +114,8 @@ fn start_parts(rooms: RoomsApi, live: LiveConfig, mesh: Mesh) -> Routes {
     let phone = Telephone::new(rooms.clone(), egresses.clone(), None);
     let config = im_server::Config::new(Secret::from("a secret of chat"));
     let chat = Chat::new(&rooms, config, mpsc::channel(1).0, Mint::system());
-    let (captions, attributes) = (Arc::new(chat.clone()), Arc::new(phone.clone()));
+    let captions = Arc::new(chat.clone());
+    let attributes = Arc::new(phone.clone());
     let links = CallLinks { egresses, captions, attributes };
     let calls =
         rooms_routes::Calls::start(rooms, links, mesh, Arc::new(NoSlides), watch::channel(false).0);
@@ -234,7 +235,8 @@ pub(crate) async fn enter(log: &LogClient, room: &str, participant: room::Partic
     use room::command::{ParticipantAction, RoomAction};
 
     let submit = |action| log.submit::<Rooms>(&room::RoomCommand { room: room.into(), action });
-    let (room_sid, create) = ("RM_1".into(), Some(room::RoomSettings::default()));
+    let room_sid = "RM_1".into();
+    let create = Some(room::RoomSettings::default());
     let join = RoomAction::Join { room_sid, create, participant: Box::new(participant.clone()) };
     submit(join).await.unwrap();
 

@@ -36,7 +36,8 @@ struct ServerApi {
 
 /// The route of the services of `routes`, with the descriptions of their methods.
 pub(crate) fn routes(api: &ApiState, routes: &Routes) -> Routes {
-    let (services, untimed) = (routes.services.clone(), routes.untimed.clone());
+    let services = routes.services.clone();
+    let untimed = routes.untimed.clone();
     let methods: Vec<_> = services.iter().flat_map(|service| service.methods()).copied().collect();
     let state = Arc::new(ServerApi { api: api.clone(), services, untimed });
     let router = Router::new().route("/twirp/{*path}", any(serve)).with_state(state);

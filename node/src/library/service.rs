@@ -98,7 +98,8 @@ impl MediaService {
             data: settings.data.to_owned(),
             is_dev: settings.is_dev,
         };
-        let (chat, shards) = (chat.clone(), shards.to_vec());
+        let chat = chat.clone();
+        let shards = shards.to_vec();
         let audience = Audience::start(&context, move || take_reactions(&chat));
         let workers = media_sandbox::Settings {
             folder: settings.data.join("work"),

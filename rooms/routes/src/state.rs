@@ -29,7 +29,8 @@ pub struct CallParts {
 
 impl CallState {
     pub(crate) fn new(api: RoomsApi, links: CallLinks) -> Self {
-        let (sessions, started) = (Registry::default(), Instant::now());
+        let sessions = Registry::default();
+        let started = Instant::now();
         Self(Arc::new(CallParts { api, links, sessions, started }))
     }
 
@@ -44,7 +45,8 @@ impl CallState {
             .map_err(|_| TwirpError::invalid("it is no RoomEgress"));
         let provenance = self.authenticator.provenance(caller);
         let maker = EgressMaker { api_key: caller.key.clone(), provenance };
-        let (egresses, room) = (Arc::clone(&self.links.egresses), room.clone());
+        let egresses = Arc::clone(&self.links.egresses);
+        let room = room.clone();
         spawn::task(async move {
             let _logged = egresses.try_start("a token", maker, room, wanted).await;
         });

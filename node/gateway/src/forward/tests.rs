@@ -28,7 +28,8 @@ fn forwarder(network: &MemoryNetwork, node: NodeId) -> Arc<MeshForwarder> {
 async fn beside(routes: impl FnOnce(Arc<MeshForwarder>) -> Router) -> Arc<MeshForwarder> {
     let network = MemoryNetwork::default();
     let log = LogClient::in_memory(DOMAINS, FAR, || testing::clock().now());
-    let (config, far) = (testing::config().gateway, forwarder(&network, FAR));
+    let config = testing::config().gateway;
+    let far = forwarder(&network, FAR);
     let api = config.api_state(log, testing::clock());
     let gateway = Gateway::new(config, api, Arc::clone(&far), Routes::default());
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -42,7 +42,8 @@ impl RoomsApi {
             let delay = playout_delay.map(|delay| RoomAction::SetPlayoutDelay { sid, delay });
             self.change_room(room, [create].into_iter().chain(delay).collect()).await?
         } else {
-            let (opening, specs) = (Some(opening), agents);
+            let opening = Some(opening);
+            let specs = agents;
             let command = AgentCommand::EnsureDispatches { room: room.clone(), opening, specs };
             let state = self.apply::<Agents, Agents>(room, &command).await?;
             // The command checks the room's application only if it opens the room.

@@ -218,7 +218,8 @@ impl Rpc<'_> {
         let written = request.attributes.into_iter().collect();
         let attributes = self.shared.links.attributes.writable(&room, &identity, written).await?;
         let given = |text: String| (!text.is_empty()).then_some(text);
-        let (name, metadata) = (given(request.name), given(request.metadata));
+        let name = given(request.name);
+        let metadata = given(request.metadata);
         let mut actions =
             vec![ParticipantAction::Update { name, metadata, attributes, by_self: false }];
         actions

@@ -22,7 +22,8 @@ impl IceServers {
 /// A STUN or TURN server as `Link` headers (RFC 9725 4.6).
 fn links(server: &IceServer) -> impl Iterator<Item = String> {
     let quoted = |text: &str| text.replace('\\', "\\\\").replace('"', "\\\"");
-    let (name, secret) = (quoted(&server.username), quoted(&server.credential));
+    let name = quoted(&server.username);
+    let secret = quoted(&server.credential);
     server.urls.iter().map(move |url| {
         let link = format!("<{url}>; rel=\"ice-server\"");
         if name.is_empty() {

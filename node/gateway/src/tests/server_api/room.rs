@@ -185,7 +185,9 @@ async fn changes_of_a_participant_go_straight_to_the_log() {
     });
     assert_eq!(change(&api, "UpdateSubscriptions", request).await, json!({}));
 
-    let (state, room, ada) = (api.log.state(), "a".into(), "ada".into());
+    let state = api.log.state();
+    let room = "a".into();
+    let ada = "ada".into();
     assert!(!state.rooms.participant(&room, &ada).unwrap().permission.can_publish);
     assert!(tracks.iter().all(|(sid, _)| state.rooms.is_subscribed(&room, &ada, &(*sid).into())));
 }

@@ -521,7 +521,8 @@ async fn tracks_of_eve(stage: &mut Stage) -> Vec<String> {
     let call = stage.call(|_| Ok(AdminAnswer::Done)).await;
     assert!(matches!(call, AdminCall::CatchUp), "{call:?}");
 
-    let (state, room) = (stage.log.state(), "a".into());
+    let state = stage.log.state();
+    let room = "a".into();
     let all = state.rooms.tracks(&room).map(|(_, track)| &track.sid);
     let hers = all.filter(|sid| state.rooms.is_subscribed(&room, &"eve".into(), sid));
     let mut hers: Vec<_> = hers.map(TrackSid::to_string).collect();
